@@ -11,7 +11,6 @@ import { wireScriptActions } from './controls/script-actions.js';
 import { createShareSheet } from './controls/share.js';
 import { isOwnApplication } from './engine/embedded.js';
 import { isLive } from './engine/live.js';
-import { Board } from './view/board.js';
 import { Branches } from './view/branches.js';
 import { Clients } from './view/clients.js';
 import { Compare } from './view/compare.js';
@@ -48,10 +47,9 @@ export function createDetails(store, session, address, captions) {
   const explanation = new Explanation(store, session, captions);
   /** These follow the headline, so they are drawn in every frame. */
   const story = [
-    new Exhibit(explanation),
+    new Exhibit(explanation, session),
     explanation,
     new LessonLine(store, session, address),
-    new Board(session),
     new Goal(session),
   ];
   /** @type {Part[]} */

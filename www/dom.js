@@ -36,12 +36,30 @@ export function buttonById(id) {
   return /** @type {HTMLButtonElement} */ (byId(id));
 }
 
+/** The text that each element was given last. The element itself may hold its translation. */
+/** @type {WeakMap<Element, string>} */
+const texts = new WeakMap();
+
 /**
  * @param {Element} element
  * @param {string} text
  */
 export function setText(element, text) {
-  if (element.textContent !== text) element.textContent = text;
+  if ((texts.get(element) ?? element.textContent) !== text) element.textContent = text;
+  texts.set(element, text);
+}
+
+/**
+ * Keeps templates up to date in a translated page. Browsers replace each text node by a `font` element, and lit-html
+ * then sets its `data`.
+ */
+export function surviveTranslation() {
+  Object.defineProperty(HTMLFontElement.prototype, 'data', {
+    /** @this {Element} @param {string} text */
+    set(text) {
+      this.replaceWith(text);
+    },
+  });
 }
 
 /**

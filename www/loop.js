@@ -1,6 +1,7 @@
 // Draws the frames of the page. Each frame requests the next view, advances the drawn time towards it, and updates the parts. There are no
 // frames while nothing changes. Also measures the script time of each frame.
 
+import { Serving } from './controls/serving.js';
 import { Pacing } from './engine/pacing.js';
 
 /** @import { Caller } from './engine/client.js' */
@@ -38,6 +39,7 @@ export class Loop {
     /** Whether this frame updates neither the view nor the panels. */
     this.isLight = false;
     this.pacing = new Pacing();
+    this.serving = new Serving(store);
     this.isRequested = false;
     this.last = 0;
     /** Script time of the last frames that drew something, in milliseconds. */
@@ -60,26 +62,31 @@ export class Loop {
     const { state } = this.store;
     const elapsed = Math.min(100, at - this.last);
     this.last = at;
+    const wasServing = state.isServing;
+    state.isServing = this.serving.isOn(state);
+    const isMoving = state.playing || state.isServing;
     if (state.view) {
       state.speed = this.pacing.speed(state, at / 1000, this.session.willPause);
       state.drawnNs = drawnTime(
         state.drawnNs,
         state.view.timeNs,
-        state.playing ? elapsed * 1e6 * state.speed : -1,
+        isMoving ? elapsed * 1e6 * state.speed : -1,
         state.speed,
       );
     }
     this.isLight = !this.isLight && (state.view?.shards.length ?? 0) > FEW_SHARDS;
-    if (state.playing && !document.hidden && !this.isLight) this.session.poll();
+    if (state.playing && !document.hidden && !this.isLight) this.session.poll(this.pacing.limitNs);
+    if (state.isServing) this.session.serve(elapsed * 1e6 * state.speed);
     for (const part of this.scene) part.update(state);
     const inTurn = this.isLight ? 0 : PANELS_A_FRAME;
-    const panels = state.playing && !this.store.acted ? inTurn : this.panels.length;
+    const isSteady = isMoving && !this.store.acted && wasServing === state.isServing;
+    const panels = isSteady ? inTurn : this.panels.length;
     this.store.acted = false;
     for (let i = 0; i < panels; i += 1) {
       this.panels[this.nextPanel]?.update(state);
       this.nextPanel = (this.nextPanel + 1) % this.panels.length;
     }
-    if (state.playing) this.wake();
+    if (isMoving) this.wake();
     this.#measure(performance.now() - start);
   }
 

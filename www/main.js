@@ -15,7 +15,7 @@ import { Reload } from './controls/reload.js';
 import { wireScript } from './controls/script.js';
 import { wireTheme } from './controls/theme.js';
 import { Tools } from './controls/tools.js';
-import { byId } from './dom.js';
+import { byId, surviveTranslation } from './dom.js';
 import { EngineClient } from './engine/client.js';
 import { engineSource, hasFilm, isOwnApplication, ownSeed } from './engine/embedded.js';
 import { COMMANDS, isLive, LiveClient } from './engine/live.js';
@@ -177,6 +177,7 @@ async function createClient(store, isLive) {
 
 async function main() {
   limitRequests(readAddress(location).file);
+  surviveTranslation();
   const still = address.has('still');
   const motion = matchMedia('(prefers-reduced-motion: reduce)');
   const isLecture = address.has('embed') || address.has('lecture');

@@ -68,8 +68,24 @@ export function shardOf(view, { kind, id }) {
  */
 export function shardName(view, id) {
   // The view omits shards that were merged away, and sleeping shards in a large cluster.
-  const name = `shard_${id && id <= 26 ? (id + 9).toString(36) : id}`;
-  return view.shards.find((shard) => shard.id === id)?.name ?? name;
+  return view.shards.find((shard) => shard.id === id)?.name ?? `shard_${shardLetter(id)}`;
+}
+
+/**
+ * What distinguishes a shard's name from the others.
+ * @param {number | null} id
+ */
+export function shardLetter(id) {
+  return id && id <= 26 ? (id + 9).toString(36) : String(id);
+}
+
+/**
+ * The node at one end of a message; 0 for a client or placement.
+ * @param {Pick<View, 'nodes'>} view
+ * @param {View['messages'][number]['from']} end
+ */
+export function nodeAtEnd({ nodes }, end) {
+  return nodes.find(({ id }) => end === `n${id}`)?.id ?? 0;
 }
 
 /**

@@ -9,6 +9,7 @@ import { selectionFor } from './selection.js';
 import { NEWEST_CAPTION } from './state.js';
 import { failureKindOf, runTest } from './verdict.js';
 import { ownCutOf } from './view/cut.js';
+import { continuationOf } from './view/next-action.js';
 
 /** @import { Caller } from './engine/client.js' */
 /** @import { Store } from './state.js' */
@@ -38,11 +39,12 @@ const REQUESTS = [
   'read',
   'write',
   'delete',
+  'drop_message',
 ];
 
-/** The commands on single messages. The run stays paused, because the message would be gone at once. */
+/** The commands that leave a message in flight. The run stays paused, because it would be gone at once. */
 /** @type {Command['type'][]} */
-const ON_MESSAGES = ['drop_message', 'delay_message', 'duplicate_message', 'release_message'];
+const ON_MESSAGES = ['delay_message', 'duplicate_message', 'release_message'];
 
 export class Session {
   /**
@@ -63,6 +65,10 @@ export class Session {
     /** @type {Goal | null} `null` after a pause */
     this.goal = null;
     this.isPolling = false;
+    /** The virtual time for which the waiting cluster has yet to serve. */
+    this.owedNs = 0;
+    /** Up to when it has served since the first view, without a command. */
+    this.firstViewUntilNs = 0;
     /** The serial number of the latest seek request. Only that one takes effect. */
     this.lastSeek = 0;
     /** Whether the user has cancelled a seek since the last problem. */
@@ -78,17 +84,17 @@ export class Session {
    */
   start(seed, shards = 0, at = null) {
     const startOptions = { scenario: '', shards, script: '' };
-    return this.#replaceRun({ startOptions }, 'start', seed, null, shards || null, at);
+    return this.#replaceRun({ startOptions, waits: !at }, 'start', seed, null, shards || null, at);
   }
 
   /** @param {Load} load */
   startWithLoad(load) {
-    return this.#orShowProblem(this.#replaceRun({}, 'startWithLoad', load));
+    return this.#orShowProblem(this.#replaceRun({ waits: true }, 'startWithLoad', load));
   }
 
   /** Starts the same run again: same seed, same options, same scenario. */
   restart() {
-    return this.#replaceRun({}, 'restart');
+    return this.#replaceRun({ waits: true }, 'restart');
   }
 
   /**
@@ -99,7 +105,7 @@ export class Session {
   startScenario(name, { seed = this.store.state.view?.seed ?? '7', at = null } = {}) {
     const startOptions = { scenario: name, shards: 0, script: '' };
     return this.#orShowProblem(
-      this.#replaceRun({ startOptions, plays: !at }, 'start', seed, name, null, at),
+      this.#replaceRun({ startOptions, plays: !at, waits: !at }, 'start', seed, name, null, at),
     );
   }
 
@@ -194,14 +200,17 @@ export class Session {
     return this.#whilePaused('undo');
   }
 
-  /** Requests the next view. While the run plays, loop.js calls this once a frame. There is one request at a time. */
-  async poll() {
+  /**
+   * Requests the next view. While the run plays, loop.js calls this once a frame. There is one request at a time.
+   * @param {number} limitNs the run must not pass this time yet
+   */
+  async poll(limitNs = Number.POSITIVE_INFINITY) {
     if (this.isPolling) return;
     this.isPolling = true;
     try {
       const { speed, chosenSpeed } = this.store.state;
       const stopsAtEvents = chosenSpeed === 0;
-      this.store.receive(await this.client.call('poll', speed, stopsAtEvents), true);
+      this.store.receive(await this.client.call('poll', speed, stopsAtEvents, limitNs), true);
       await this.#inTurn(() => this.#followTarget());
     } catch (error) {
       // The next frame would fail in the same way.
@@ -210,6 +219,49 @@ export class Session {
     } finally {
       this.isPolling = false;
     }
+  }
+
+  /** Lets the cluster keep serving, if nothing but a click can come next. */
+  wait() {
+    const { state } = this.store;
+    const { view, commentary, playing, headNs, still, reducedMotion } = state;
+    if (!view || !commentary || playing || still || reducedMotion || view.timeNs < headNs) return;
+    const isOver =
+      view.phase.running === 0 && !['script', 'effect'].includes(continuationOf(state));
+    this.store.set({ isWaiting: isOver });
+  }
+
+  /**
+   * Advances the waiting cluster. loop.js calls this once a frame.
+   * @param {number} byNs
+   */
+  async serve(byNs) {
+    this.owedNs = Math.min(this.owedNs, 4 * byNs) + byNs;
+    if (this.isPolling) return;
+    this.isPolling = true;
+    const { store } = this;
+    await this.#inThisRun(async () => {
+      if (!store.state.isWaiting) return;
+      const [owedNs, isFirstView] = [this.owedNs, this.#endsAtFirstView()];
+      this.owedNs = 0;
+      const served = this.client
+        .call('serve', owedNs)
+        .then((report) => store.receive(report, true));
+      if (!(await this.#orShowProblem(served))) store.set({ isWaiting: false });
+      if (isFirstView) this.firstViewUntilNs = store.state.headNs;
+    });
+    this.isPolling = false;
+  }
+
+  /** Whether nothing has happened on this branch since the page has opened it. */
+  #endsAtFirstView() {
+    const { headNs, phaseEndNs } = this.store.state;
+    return headNs === (phaseEndNs[1] ?? 0) + FIGURES_NS || headNs === this.firstViewUntilNs;
+  }
+
+  /** Goes on to the next sentence at once, and keeps playing. */
+  skipSentence() {
+    return this.#inThisRun(() => this.query('skipSentence'));
   }
 
   play() {
@@ -236,7 +288,9 @@ export class Session {
     return this.#inThisRun(async () => {
       if (!(await this.#submit(command))) return;
       const { commentary, playing } = this.store.state;
-      if ((playing && this.goal !== TO_ANSWER) || ON_MESSAGES.includes(command.type)) return;
+      const isUntold = command.type === 'drop_message' && !commentary?.owesAnswer;
+      if ((playing && this.goal !== TO_ANSWER) || ON_MESSAGES.includes(command.type) || isUntold)
+        return;
       const hasAnswer = commentary && REQUESTS.includes(command.type);
       await this.#play(hasAnswer ? TO_ANSWER : this.#toEffect());
     });
@@ -278,7 +332,8 @@ export class Session {
   }
 
   toggle() {
-    return this.store.state.playing ? this.pause() : this.play();
+    const { playing, isServing } = this.store.state;
+    return playing || isServing ? this.pause() : this.play();
   }
 
   /** @param {1 | -1} direction */
@@ -427,11 +482,12 @@ export class Session {
   async #followTarget() {
     const { view } = this.store.state;
     if (!view) return;
-    const { completed, running } = view.phase;
-    if (this.goal?.until === 'effect' && hasShownEffect(this.store.state, this.goal.fromNs))
+    const [{ completed, running }, { goal }] = [view.phase, this];
+    if (goal?.until === 'effect' && hasShownEffect(this.store.state, goal.fromNs))
       await this.#pause();
     if (completed >= this.targetPhase) this.targetPhase = 0;
     else if (running === 0) await this.#playToTarget();
+    if (goal) this.wait();
   }
 
   /**
@@ -451,7 +507,7 @@ export class Session {
    * @returns {Promise<boolean>} whether it runs
    */
   async #startPhase() {
-    const { view, marks, headNs, phaseEndNs } = this.store.state;
+    const { view, marks, headNs } = this.store.state;
     const { eventSeq = 0, timeNs = 0 } = view ?? {};
     const next = marks.find(
       ({ seq, name, rank }) => seq > eventSeq && (rank > 0 || name === 'phase_started'),
@@ -463,8 +519,7 @@ export class Session {
       (view?.phase.completed !== 1 || cut === (await this.#recordedCut()))
     )
       return this.#show(this.client.call('seek', next.timeNs + 1, true));
-    const endsAtFirstView = headNs === (phaseEndNs[1] ?? 0) + FIGURES_NS;
-    if (!next && endsAtFirstView && timeNs < headNs)
+    if (!next && this.#endsAtFirstView() && timeNs < headNs)
       await this.#show(this.client.call('seek', headNs, false));
     if (cut !== null && view?.phase.next) {
       if (!(await this.#submit({ type: 'split', shard: view.phase.next.shard, key: cut })))
@@ -518,16 +573,16 @@ export class Session {
   /**
    * Requests another run. The page shows the old one until the new one is ready.
    * @template {'start' | 'startWithLoad' | 'startScript' | 'restart' | 'reopen' | 'runScript' | 'openReplay' | 'openRecording'} Name
-   * @param {{ startOptions?: State['startOptions'], plays?: boolean }} how
+   * @param {{ startOptions?: State['startOptions'], plays?: boolean, waits?: boolean }} how
    * @param {Name} name
    * @param {Parameters<Calls[Name]>} args
    * @returns {Promise<Answer<Name>>}
    */
-  #replaceRun({ startOptions = null, plays = false }, name, ...args) {
+  #replaceRun({ startOptions = null, plays = false, waits = false }, name, ...args) {
     this.openings += 1;
     this.store.set({ isOpening: true });
     const replace = async () => {
-      [this.targetPhase, this.goal] = [0, null];
+      [this.targetPhase, this.goal, this.firstViewUntilNs] = [0, null, 0];
       const { startOptions: last } = this.store.state;
       // A restart drops the script: the run begins with the hot shard.
       const options = name === 'restart' ? last && { ...last, script: '' } : startOptions;
@@ -537,6 +592,7 @@ export class Session {
         this.store.set({ startOptions: options });
         if (plays && (this.store.state.isRunningScript || !this.store.state.commentary?.challenge))
           await this.#play(ENDLESS);
+        else if (waits) this.wait();
         return answer;
       } finally {
         this.openings -= 1;
@@ -559,12 +615,13 @@ export class Session {
     this.goal = goal;
     const end = goal.until === 'effect' ? 'pause' : goal.until;
     if (end !== 'phaseEnd') this.targetPhase = 0;
-    this.store.set({ caption: NEWEST_CAPTION });
+    this.store.set({ caption: NEWEST_CAPTION, isWaiting: false });
     this.store.receive(await this.client.call('play', end, stopsAtSentence));
   }
 
   async #pause() {
     [this.targetPhase, this.goal] = [0, null];
+    this.store.set({ isWaiting: false });
     if (this.store.state.playing) this.store.receive(await this.client.call('pause'));
   }
 
@@ -592,7 +649,9 @@ export class Session {
       await this.#leaveTest();
     // Clear any error from an earlier command.
     this.store.set({ problem: '' });
-    return this.#show(this.client.call('submit', command));
+    const isAccepted = await this.#show(this.client.call('submit', command));
+    if (isAccepted) this.store.set({ isWaiting: false });
+    return isAccepted;
   }
 
   /** @param {Promise<Report>} answer */

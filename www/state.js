@@ -74,7 +74,7 @@ function insert(list, item) {
  */
 function withCaptions(seen, captions) {
   const all = new Map(seen.map((caption) => [caption.id, caption]));
-  for (const caption of captions) {
+  for (const caption of captions.filter(({ isListed = true }) => isListed)) {
     const isComplete = !caption.statement && caption.holdsNs !== null;
     if (isComplete || !all.has(caption.id)) all.set(caption.id, caption);
   }
@@ -100,6 +100,9 @@ function emptyRun() {
     commentary: null,
     events: [],
     playing: false,
+    isWaiting: false,
+    isServing: false,
+    nextSentenceNs: null,
     isLagging: false,
     isRunningScript: false,
     commandCount: 0,
@@ -188,6 +191,7 @@ export class Store {
     state.interruptions = report.interruptions ?? state.interruptions;
     if (report.branches) state.branches = report.branches;
     const { playing, isLagging, headNs, isRunningScript, scriptError, commandCount } = report;
+    state.nextSentenceNs = report.nextSentenceNs ?? null;
     if (scriptError) state.problem = scriptError;
     state.seenCaptions = withCaptions(state.seenCaptions, shownCaptions(report));
     this.set({ view, playing, isLagging, headNs, isRunningScript, commandCount, seekingNs: 0 });

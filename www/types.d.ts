@@ -164,6 +164,8 @@ export interface Report {
   /** `null` while the run plays. */
   branches: Branch[] | null;
   playing: boolean;
+  /** Until when the headline stays, if the worker has looked ahead. */
+  nextSentenceNs?: number | null;
   /** Whether a script is running. */
   isRunningScript: boolean;
   /** The number of commands so far, including those from scripts. */
@@ -211,7 +213,7 @@ export interface Verdict {
   result: 'testing' | 'passed' | 'failed';
   checks: Check[];
   /** Where the test has left the run. */
-  shownAt: { branch: number; commandCount: number; timeNs: number };
+  shownAt: { branch: number; commandCount: number };
 }
 export interface Mark {
   /** For a violation: what is wrong. */
@@ -249,6 +251,12 @@ export interface RunState {
   /** Newest last. */
   events: MarkedEvent[];
   playing: boolean;
+  /** Whether the page waits for a click at the end of the run, and the user has not paused. */
+  isWaiting: boolean;
+  /** Whether the cluster keeps serving meanwhile. */
+  isServing: boolean;
+  /** Until when the headline stays; `null` if that is unknown. */
+  nextSentenceNs: number | null;
   /** Whether the machine is too slow for the chosen speed. */
   isLagging: boolean;
   /** Whether a script is running. */

@@ -1,9 +1,9 @@
-// The test of a challenge: runs its checks one by one, and turns their results into a headline.
+// The test of a challenge: runs its checks one by one. The engine makes each result the headline.
 
 import { selectionFor } from './selection.js';
 
 /** @import { Store } from './state.js' */
-/** @import { Call, Caption, Check, State, Verdict } from './types.d.ts' */
+/** @import { Call, Check, State, Verdict } from './types.d.ts' */
 
 /**
  * Stops at the first check that fails, and shows the moment of its failure.
@@ -14,35 +14,34 @@ export async function runTest(store, call) {
   const { state } = store;
   /** @type {Check[]} */
   const checks = [];
-  const show = (/** @type {Verdict['result']} */ result) =>
-    store.set({
-      verdict: { result, checks: checks.filter(({ text }) => text), shownAt: placeOf(state) },
-    });
+  const show = async (/** @type {Verdict['result']} */ result) => {
+    const shown = checks.filter(({ text }) => text);
+    const hasPassed = result === 'testing' ? null : result === 'passed';
+    store.receive(await call('showTest', { hasPassed, text: shown.at(-1)?.text ?? '' }));
+    store.set({ verdict: { result, checks: shown, shownAt: placeOf(state) } });
+  };
   store.receive(await call('seek', state.headNs, false));
   if (state.view) store.set({ problem: '', ...selectionFor(state.view, 'none:0') });
   try {
     for (let index = 0; ; index += 1) {
-      show('testing');
+      await show('testing');
       const check = await call('checkChallenge', index);
-      if (!check) return show('passed');
+      if (!check) return await show('passed');
       checks.push(check);
       if (!check.failure) continue;
       store.receive(await call('showFailure', index, check.failure));
-      return show('failed');
+      return await show('failed');
     }
   } catch (error) {
     store.set({ verdict: null });
+    if (!state.panic) store.receive(await call('showTest', null));
     throw error;
   }
 }
 
 /** @param {State} state */
-function placeOf({ view, commandCount, branches }) {
-  return {
-    branch: branches.find((it) => it.current)?.id ?? 0,
-    commandCount,
-    timeNs: view?.timeNs ?? 0,
-  };
+function placeOf({ commandCount, branches }) {
+  return { branch: branches.find((it) => it.current)?.id ?? 0, commandCount };
 }
 
 /**
@@ -62,26 +61,4 @@ export function currentVerdict(state) {
  */
 export function failureKindOf(state) {
   return state.verdict && currentVerdict(state)?.checks.at(-1)?.failure?.kind;
-}
-
-/**
- * The verdict as the headline, while the page shows its moment.
- * @param {State} state
- * @returns {Caption | undefined}
- */
-export function verdictCaption(state) {
-  const verdict = currentVerdict(state);
-  if (!verdict || verdict.shownAt.timeNs !== state.view?.timeNs) return undefined;
-  const { result, checks, shownAt } = verdict;
-  const opening = { testing: 'Testing…', passed: '**Solved.**', failed: '**Not yet.**' }[result];
-  return {
-    id: `test-${result}`,
-    phase: 0,
-    text: `${opening} ${checks.at(-1)?.text ?? ''}`,
-    details: '',
-    call: '',
-    tikv: '',
-    shownNs: shownAt.timeNs,
-    statement: null,
-  };
 }

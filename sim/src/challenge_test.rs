@@ -106,7 +106,9 @@ impl Challenge {
                 Check::new(ms <= goal_ms, text)
             }
             Requirement::NoOutage => check_outages(run),
-            Requirement::AllUpgraded => check_upgrades(run),
+            Requirement::AllUpgraded => {
+                check_upgrades(&self.upgraded_nodes(run.log().commands()), run)
+            }
         }))
     }
 
@@ -222,18 +224,8 @@ fn check_outages(run: &Simulation) -> Check {
     }
 }
 
-fn check_upgrades(run: &Simulation) -> Check {
-    let commands = run.log().commands();
-    let is_upgraded = |node: NodeId| {
-        commands.iter().enumerate().filter(|(_, it)| it.command == Command::Crash { node }).any(
-            |(at, crash)| {
-                let restart =
-                    commands[at..].iter().find(|it| it.command == Command::Restart { node });
-                restart.is_some_and(|it| it.time_ns >= crash.time_ns + SECOND_NS)
-            },
-        )
-    };
-    let left = (1..=run.options().nodes).map(NodeId).filter(|node| !is_upgraded(*node));
+fn check_upgrades(upgraded: &[u16], run: &Simulation) -> Check {
+    let left = (1..=run.options().nodes).filter(|node| !upgraded.contains(node)).map(NodeId);
     let left: Vec<String> = left.map(|node| node.to_string()).collect();
     match left.is_empty() {
         true => Check::new(true, "Each node was off for a second, without an outage.".into()),

@@ -49,8 +49,8 @@
 // simulation     the façade: submit, step, advance, view, digest, recording
 // scenario       carries out the four phases and the built-in scenarios
 // narrator       tells a run step by step
-// close_up       the picture of what a step is about
 // observer       load, availability and the page's view
+// stage          what the page shows of a step's subject
 // checker        one property a file
 // phase          what the four phases do
 // cluster        nodes, clients, placement and network; carries out commands
@@ -60,7 +60,6 @@
 
 mod challenge_test;
 mod checker;
-mod close_up;
 mod cluster;
 mod deprecated;
 mod engine;
@@ -71,6 +70,7 @@ mod options;
 mod phase;
 mod scenario;
 mod simulation;
+mod stage;
 #[cfg(test)]
 mod tests;
 mod version;
@@ -130,10 +130,10 @@ pub use self::{
     checker::LinearizabilityChecker,
     cluster::CommandResult,
     engine::{ReplayPlan, Session},
-    narrator::{CaptionTimes, ChallengeView, Commentary, LessonView},
+    narrator::{CaptionTimes, ChallengeView, Commentary, LessonView, Reading},
     observer::{
         CheckerSummary, ClientSnapshot, ClusterHistory, ClusterSnapshot, Narration, PendingRequest,
-        SceneDetails,
+        PhaseProgress, SceneDetails,
     },
     phase::{ExpectedReplica, ObservedReplica, PhasePlan, PlacementMismatch},
     replay::{

@@ -14,7 +14,7 @@ use crate::cluster::{Cluster, CommandResult};
 use crate::command::Command;
 use crate::error::{CommandError, Error};
 use crate::moment::{Moment, RunOutcome};
-use crate::narrator::{Commentary, Narrator};
+use crate::narrator::{Commentary, Context, Narrator, Reading};
 use crate::observer::{Narration, Observer, SceneDetails, Violation, shard_without_quorum};
 use crate::options::Options;
 use crate::scenario::{Challenge, Lesson, Phases};
@@ -124,7 +124,7 @@ impl Simulation {
         let log = RunLog::start(cluster.runtime.clone(), cluster.trace.clone());
         let narrator = Narrator::new(
             phases.scenario.map(|it| it.outline(options)),
-            Lesson::has_board(options),
+            Lesson::applies_to(options),
         );
         let mut simulation = Self { cluster, observer, phases, narrator, log };
         simulation.observe();
@@ -139,7 +139,7 @@ impl Simulation {
     pub fn submit(&mut self, command: Command) -> Result<(), CommandError> {
         let Self { cluster, phases, observer, narrator, log } = self;
         log.submit(command, |command| {
-            narrator.expect_command(cluster);
+            narrator.expect_command(command, cluster);
             match command {
                 Command::NextPhase => phases.start_next(cluster, observer),
                 Command::Phase { phase } => phases.start(*phase, cluster, observer),
@@ -364,15 +364,30 @@ impl Simulation {
     #[must_use]
     #[doc(hidden)]
     pub fn narrated_view(session: &Session<Self>, logs: bool) -> (View, Commentary) {
-        let (run, authored_until) = (session.run(), Time::from_nanos(session.authored_until_ns()));
+        Self::narrated_view_for(Reading::default(), session, logs)
+    }
+
+    /// The same for the page's reader.
+    #[must_use]
+    #[doc(hidden)]
+    pub fn narrated_view_for(
+        reading: Reading,
+        session: &Session<Self>,
+        logs: bool,
+    ) -> (View, Commentary) {
         let (Self { cluster, narrator, phases, log, .. }, view) =
-            (run.simulation(), session.view(logs));
-        let phase = phases.state(run.script_awaits_phase());
-        let mut commentary = narrator.commentary(cluster, &view, authored_until, phase);
+            (session.run().simulation(), session.view(logs));
+        let challenge = Challenge::named(&cluster.options.scenario);
+        let context = Context {
+            authored_until: Time::from_nanos(session.authored_until_ns()),
+            phase: phases.state(session.run().script_awaits_phase()),
+            goal: challenge.map(|it| it.goal(log.commands())),
+            reading,
+        };
+        let mut commentary = narrator.commentary(cluster, &view, &context);
         Lesson::annotate(&mut commentary, &cluster.options);
-        if let Some(challenge) = Challenge::named(&cluster.options.scenario) {
-            challenge.annotate(&mut commentary, log.commands());
-        }
+        commentary.upgraded =
+            challenge.map_or_else(Vec::new, |it| it.upgraded_nodes(log.commands()));
         (view, commentary)
     }
 

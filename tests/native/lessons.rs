@@ -3,6 +3,7 @@
 use std::fmt::Write as _;
 
 use shardscope_engine::cluster::SimulatedCluster as _;
+use shardscope_sim::view::RoleView;
 use shardscope_sim::{
     Answer, Change, Command, Event, EventKind, Export, LESSONS, Lesson, Operation, Options, Plant,
     ReplayFindings, Report, Scenario, ScriptFile, SeekTarget, Session, Simulation, StopConditions,
@@ -119,18 +120,15 @@ fn stops_of(name: &str, seed: u64) -> Vec<(String, String)> {
         let at = SeekTarget::Time(step.holds_ns.expect("known") + 1);
         session.advance(at, StopConditions::default(), || true).expect("accepted");
         assert_eq!(last_sentence(&session), step.caption.say, "{name}, seed {seed}");
-        let facts = Simulation::commentary(&session).board.map(|board| {
-            let replicas = board.nodes.iter().flat_map(|node| &node.replicas);
-            let leaders = replicas.filter(|it| it.title.contains("leader"));
+        let (view, commentary) = Simulation::narrated_view(&session, false);
+        let facts = commentary.client.map(|client| {
+            let all = session.run().simulation().scene_details().replicas;
+            let leaders = view.replicas.iter().filter(|it| it.role == RoleView::Leader);
+            let keys = leaders.filter_map(|leader| all.iter().find(|it| it.replica == leader.id));
             let mut values: Vec<String> =
-                leaders.map(|it| it.keys.iter().map(|it| &*it.cell.text).collect()).collect();
+                keys.map(|it| it.values.iter().map(|it| &*it.1).collect()).collect();
             values.sort();
-            // The length of an election depends on the seed.
-            let results: Vec<_> = board
-                .requests
-                .iter()
-                .filter_map(|it| it.cell.text.split(" after ").next())
-                .collect();
+            let results: Vec<_> = client.requests.iter().map(|it| &it.result).collect();
             format!("leaders have {values:?}, the client has {results:?}")
         });
         (

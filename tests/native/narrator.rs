@@ -271,3 +271,12 @@ fn the_use_cases_end_with_their_figures() {
         );
     }
 }
+
+#[test]
+fn a_dropped_message_is_told_with_its_retry() {
+    for seed in SEEDS {
+        let story = Story::of("wait 100 ms; load on; drop_message append n1 n2; wait 2 s", seed);
+        story.assert_tells("dropped resent");
+        assert!(story.texts("resent")[0].starts_with("n1 "), "{:?}", story.told);
+    }
+}

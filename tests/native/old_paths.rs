@@ -12,6 +12,7 @@
 //! - `shardscope-core` uses the types of OpenRaft 0.10.2. `Rpc` and `RaftReply` contain the `VoteRequest` and
 //!   `AppendEntriesResponse` of `raft::message`, which have the fields and variants of those in alpha.37. `Connection`
 //!   implements `RaftNetworkV2` instead of the `GroupRouter` of `openraft-multi`.
+//! - The hidden `Commentary`, which only the page reads, has no `board`, and its steps have no `close_up`.
 //! - The helper package `shardscope-cli` is named `shardscope-io`, and its `media_type` is in `shardscope-page-server`.
 //! - The server's `node::run` and `placement::run` return `Ok(())` after a stop. Earlier versions never returned `Ok`.
 //! - Code written for the first release may need changes that no alias can avoid. That release has other message

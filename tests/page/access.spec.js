@@ -289,7 +289,13 @@ test('with and without the dock, the page fits 1440 × 900 down to 1280 × 600',
     await expect.poll(size).toEqual([width, height]);
     const inSight = (/** @type {string} */ what) =>
       expect(page.locator(what).first()).toBeInViewport({ ratio: 0.95 });
-    for (const what of ['#headline', '#next', '[data-pick="node:5"]', '#time', '.close-up'])
+    for (const what of [
+      '#headline',
+      '#next',
+      '[data-pick="node:5"]',
+      '#time',
+      '.client:not(.idle)',
+    ])
       await inSight(what);
     await showEverything(page);
     await expect.poll(size).toEqual([width, height]);

@@ -31,7 +31,7 @@ test('a tab that was hidden for an hour continues where it was', async ({ page }
   await expect(page.getByTestId('safety')).toHaveText(/^Safety holds/);
 });
 
-test('with ?still, the scene is drawn only while paused', async ({ page }) => {
+test('with ?still, a playing scene is drawn once for each sentence', async ({ page }) => {
   await open(page, '?speed=1/20&still');
   await page.evaluate(() => {
     Reflect.set(globalThis, 'drawn', 0);
@@ -44,7 +44,11 @@ test('with ?still, the scene is drawn only while paused', async ({ page }) => {
   });
   await button(page, 'Next phase').click();
   await page.waitForTimeout(500);
-  expect(await page.evaluate(() => Reflect.get(globalThis, 'drawn'))).toBe(0);
+  const [drawn, sentences] = await page.evaluate(() => [
+    Reflect.get(globalThis, 'drawn'),
+    document.querySelectorAll('#captions a').length,
+  ]);
+  expect(drawn).toBeLessThanOrEqual(sentences);
   await showEverything(page);
   await page.locator('#speed').selectOption({ label: '100 ×' });
   await reachPhase(page, 2);

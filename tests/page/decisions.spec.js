@@ -101,7 +101,7 @@ test('a drag during a move keeps that move', async ({ page }) => {
   await open(page);
   await drag(page, 'shard_a on n2', 4, { beforeDrop: () => page.keyboard.down('Shift') });
   await page.keyboard.up('Shift');
-  await expect(page.locator('#headline')).toContainText('Placement will put');
+  await expect(page.locator('#headline')).toContainText('The placement scheduler will put');
   await drag(page, 'shard_a on n3', 5);
   await expectCells(page, 'L – – F F');
 });

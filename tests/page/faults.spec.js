@@ -27,7 +27,7 @@ const MOMENTS = 25;
 function notesIn(page) {
   // A single call reads all notes, because the page can redraw them between two calls.
   return page.evaluate(() =>
-    [...document.querySelectorAll('#scene svg .brace text')].map((text) => {
+    [...document.querySelectorAll('#scene svg .layer-lines > g > text:not(:empty)')].map((text) => {
       const picture = /** @type {SVGElement} */ (text.closest('svg')).getBoundingClientRect();
       const { left, right, top, bottom } = text.getBoundingClientRect();
       const covers = [...document.querySelectorAll('.client:not(.idle)')].some((client) => {
@@ -183,8 +183,6 @@ for (const width of [1440, 375]) {
 test('notes stay inside the scene and beside the clients, wherever they wait', {
   tag: '@nightly',
 }, async ({ page }) => {
-  // Turns off the clients' animation, so that their positions can be measured.
-  await page.emulateMedia({ reducedMotion: 'reduce' });
   await open(page);
   await runPhases(page, 4);
   // It plays on for a second after phase 4; where it stops, the run is always the same.
@@ -218,7 +216,6 @@ test('how long clients wait does not cover the clients of other machines', {
   tag: '@nightly',
 }, async ({ page }) => {
   await page.setViewportSize({ width: 1280, height: 800 });
-  await page.emulateMedia({ reducedMotion: 'reduce' });
   await open(page);
   await runPhases(page, 2);
   await expect(button(page, 'Play')).toBeVisible();

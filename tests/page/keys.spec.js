@@ -2,7 +2,7 @@
 
 import { OUTCOMES } from '../../www/view/outcomes.js';
 import { expectAccessible } from './axe.js';
-import { button, expect, open, openTab, runPhases, test } from './scope.js';
+import { allowMotion, button, expect, open, openTab, runPhases, test } from './scope.js';
 
 /** @import { Page } from '@playwright/test' */
 
@@ -74,7 +74,6 @@ for (const scenario of Object.keys(OUTCOMES)) {
     tag,
   }, async ({ page }) => {
     await observe(page);
-    await page.emulateMedia({ reducedMotion: 'reduce' });
     await open(page, `?speed=100${scenario && `#scenario=${scenario}`}`);
     if (!scenario) await runPhases(page, 4);
     await button(page, 'Play').waitFor();
@@ -93,11 +92,11 @@ for (const scenario of Object.keys(OUTCOMES)) {
 
 test('a split cuts the keys in place, first on the leader', async ({ page }) => {
   await observe(page);
+  await allowMotion(page);
   await open(page, '?speed=1/100');
   const cellsOn = (/** @type {string} */ node) =>
     page.locator(`[data-node=${node}][data-shard=shard_a] .cells`).boundingBox();
-  const [n1, n2] = [await cellsOn('n1'), await cellsOn('n2')];
-  await expect(page.locator('[data-node=n1] .written')).toHaveAttribute('d', /^M/);
+  await page.locator('[data-node=n1] .written[d^=M]').waitFor();
   for (let i = 0; i < 2; i += 1) await button(page, 'Next sentence').click();
   await page.locator('#headline[data-caption=apply-split]:not([aria-busy])').waitFor();
   expect(await drawnKeys(page)).toEqual([
@@ -107,9 +106,13 @@ test('a split cuts the keys in place, first on the leader', async ({ page }) => 
     'n3 shard_a 1–200',
   ]);
   expect(await page.evaluate('slid[0]')).toBe('n1');
-  await expect(page.locator('.seam-mark:not(:empty)')).toHaveCount(1);
-  expect(await cellsOn('n1')).toMatchObject({ x: n1?.x, y: n1?.y });
-  expect(await cellsOn('n2')).toEqual(n2);
+  await expect(page.locator('.seam[d^=M]')).toHaveCount(1);
+  // The keys that stay are the upper half of those that n2 still has.
+  await expect(async () => {
+    const [n1, n2] = [await cellsOn('n1'), await cellsOn('n2')];
+    expect(n1?.y).toBe(n2?.y);
+    expect((n1?.height ?? 0) / (n2?.height ?? 1)).toBeCloseTo(0.5, 1);
+  }).toPass();
 });
 
 test('a snapshot in flight carries the keys that its learner still lacks', {
@@ -155,7 +158,10 @@ test('a partition is one wall, and the followers behind it time out', { tag: '@n
     .getByRole('textbox', { name: 'Script' })
     .fill('separate groups=n1,n4,n5/n2,n3\nwait 1 s');
   await button(page, 'Run it now').click();
-  await expect(page.locator('.wall text')).toHaveText(['← no majority', 'majority →']);
+  await expect(page.locator('.wall text')).toHaveText([
+    '← 1 of 3: no majority',
+    '2 of 3: majority →',
+  ]);
   await expect(page.locator('.link')).toHaveCount(0);
   const leftToRight = () =>
     page.locator('.head .name, .wall path').evaluateAll((all) =>

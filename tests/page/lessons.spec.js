@@ -5,7 +5,7 @@ import { expectAccessible } from './axe.js';
 import { button, expect, open, openTab, showEverything, test } from './scope.js';
 
 /** @param {import('@playwright/test').Page} page */
-const lastRequest = (page) => page.locator('.requests li').last();
+const lastRequest = (page) => page.locator('.exchange').last();
 
 /** @type {(page: import('@playwright/test').Page, label: string) => import('@playwright/test').Locator} */
 const mainButton = (page, label) => page.locator('#next', { hasText: label });
@@ -15,7 +15,7 @@ test('the main button leads through all lessons, and the last pictures fit a pho
 }) => {
   await page.setViewportSize({ width: 375, height: 667 });
   await open(page, '?speed=100#scenario=why-majority');
-  const overflow = () => page.locator('.board').evaluate((it) => it.scrollHeight - it.clientHeight);
+  const overflow = () => page.locator('.stage').evaluate((it) => it.scrollHeight - it.clientHeight);
   const questions = new Set();
   for (let run = 0; run < 20; run += 1) {
     const isOn = run % 2 === 0;
@@ -38,12 +38,12 @@ for (const query of ['', '&lecture', '&embed']) {
     await page.setViewportSize({ width: 1280, height: 720 });
     await open(page, `?speed=10${query}#scenario=why-epoch`);
     await expect(mainButton(page, 'Switch it off')).toBeVisible();
-    await expect(lastRequest(page)).toHaveText(/read key 3 20 /);
+    await expect(lastRequest(page)).toHaveText(/read key 3\s+20\s/);
     await page.getByRole('switch', { name: 'Check the epoch at apply' }).press('Enter');
-    await expect(lastRequest(page)).toHaveText(/read key 3 10, not 20/);
+    await expect(lastRequest(page)).toHaveText(/read key 3\s+10, not 20/);
     await expect(lastRequest(page)).toBeInViewport({ ratio: 1 });
     await expect(page.getByTestId('rule')).toBeFocused();
-    await expect(page.locator('.board').getByText('wrong shard')).toHaveCount(3);
+    await expect(page.locator('.stage').getByText('wrong shard')).toHaveCount(3);
     await button(page, 'Show the code of this rule').click();
     await expect(page.locator('#explain-body del').first()).toContainText('write.version ==');
   });
@@ -58,7 +58,7 @@ test('a link and a picture of a run without its rule say so', async ({ page, con
   await page.locator('[data-export="scene svg"]').click();
   const picture = await readFile(await (await download).path(), 'utf8');
   expect(picture).toContain('Rule switched off: Check the epoch of a read');
-  expect(picture).toContain('>nothing,<');
+  expect(picture).toContain('>nothing, not ');
   expect(picture).not.toContain('>Write<');
 
   const other = await context.newPage();
@@ -139,12 +139,12 @@ for (const [colorScheme, width, name] of /** @type {const} */ ([
 
 test('after a lesson, a write by hand is told step by step', async ({ page }) => {
   await open(page, '?speed=10#scenario=why-flush-off');
-  await expect(page.locator('.board').getByText('key 3 = 20 was only in memory')).toHaveCount(3);
+  await expect(page.getByText('crash lost key 3 = 20')).toHaveCount(3);
   await expect(mainButton(page, 'Next lesson')).toBeVisible();
   // Only with the rule does a majority flush the entry before the leader applies it.
   await page.getByTestId('rule').click();
   await expect(page.getByTestId('rule')).toBeChecked();
-  await expect(page.locator('.board').getByText('was only in memory')).toHaveCount(0);
+  await expect(page.getByText('crash lost')).toHaveCount(0);
   await button(page, 'Write 30').click();
   await expect(page.locator('#captions')).toContainText(
     /to its log.*copy.*majority.*applies.*has written 30/,

@@ -12,17 +12,17 @@ test('the merge scenario shows each entry in the logs, with its code', async ({ 
   };
   const rows = page.locator('table[data-testid="placement"] tbody tr');
   const entries = (/** @type {string} */ look, /** @type {string} */ hasText) =>
-    page.locator(`.close-up .is-${look}`, { hasText });
+    page.locator(`.stage .entry.${look}`, { hasText });
   await next('start');
   await next('propose');
-  await expect(entries('present', 'freeze')).toHaveCount(1);
+  await expect(entries('open', 'freeze')).toHaveCount(1);
   await next('freeze');
-  await expect(entries('done', 'freeze')).toHaveCount(1);
+  await expect(entries('committed', 'freeze')).toHaveCount(1);
   await next('confirm');
-  await expect(entries('done', 'freeze')).toHaveCount(3);
+  await expect(entries('committed', 'freeze')).toHaveCount(3);
   await next('decide');
-  await expect(page.locator('.parcel').first()).toContainText('⋈ absorb');
-  await expect(entries('present', 'absorb')).toHaveCount(1);
+  await expect(page.locator('.parcel').first()).toContainText('absorb shard_b');
+  await expect(entries('open', 'absorb')).toHaveCount(1);
   await expect(rows).toHaveCount(2);
   await next('absorb');
   await expect(rows).toHaveCount(1);

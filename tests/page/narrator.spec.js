@@ -7,6 +7,7 @@ import {
   expect,
   inject,
   nextStop,
+  nodesWith,
   open,
   placement,
   reachPhase,
@@ -52,7 +53,7 @@ test('while the run is paused, a command plays up to its answer', async ({ page 
   // Each step has the evidence and the code of the same step in the phases.
   await page.getByRole('link', { name: /The split is one entry/ }).click();
   await expect(page.locator('#evidence')).toContainText('key: 59, child: shard_b');
-  await expect(page.locator('.close-up .is-present')).toContainText('split at 59');
+  await expect.poll(() => nodesWith(page, 'open', 'split at 59')).toEqual(['n1']);
   await expect(page.locator('#explain')).toContainText('Code: ');
 });
 
@@ -102,7 +103,7 @@ test('a clicker goes through two crashes, and adds a third replica', { tag: '@ni
   await expectNext(/^n1 is back\.$/);
   await expectNext(/^Keys 101–200 cannot be written: n5 is down/);
   await expectNext(/two voters and needs both/);
-  await expect(page.locator('.bracket')).toContainText('1 of 2, needs 2');
+  await expect(page.locator('.quorum')).toContainText(/1 of 2.*2/);
   // If all three clients of the shard wait for reads, no write measures the outage.
   await expectNext(/101–200 (could not be written|(repeatedly )?had no working leader|have had)/);
   await page.getByRole('button', { name: /^Add a third replica/ }).click();
@@ -223,7 +224,7 @@ test('a scenario keeps its question, continues with the big button, and ends on 
   await expect(headline(page)).toHaveText(/^The majority took over/);
   await expect(page.locator('#question')).toHaveText('What if the leader is cut off?');
   await page.getByRole('link', { name: /overwrites/ }).click();
-  await expect(page.locator('.close-up s')).toHaveText([/^write key/, /^write key/]);
+  await expect.poll(() => nodesWith(page, 'committed', 'replaced')).toEqual(['n1', 'n1']);
   await expectAccessible(page);
 });
 
@@ -232,14 +233,12 @@ test('a stale read shows the value on each replica, and what the client wrote', 
 }) => {
   await open(page, '?speed=100#scenario=stale-lease-read');
   await expect(headline(page)).toHaveText(/the old value/);
-  await expect(page.locator('.close-up .fact')).toHaveText([
-    /^1/,
-    '2',
-    /2/,
-    'write 1: done',
-    'write 2: done',
-    'read: 1, not 2',
+  await expect(page.locator('.chip .line-2')).toHaveText([
+    'key 42 = 1',
+    'key 42 = 2',
+    'key 42 = 2',
   ]);
+  await expect(page.locator('.exchange .result')).toHaveText(['done', 'done', '1, not 2']);
   await expectAccessible(page);
 });
 

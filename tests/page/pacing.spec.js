@@ -12,7 +12,7 @@ const FRAME_S = 1 / 60;
  * @param {number[]} timesNs
  */
 function play(headline, timesNs) {
-  const view = { timeNs: 0, messages: [] };
+  const view = { timeNs: 0, messages: [], replicas: [] };
   const events = [{ seq: 0, major: true }];
   /** @type {any} */
   const state = {
@@ -21,7 +21,7 @@ function play(headline, timesNs) {
     runId: 1,
     playing: true,
     isRunningScript: true,
-    commentary: { steps: [] },
+    commentary: { steps: [], isNarrated: true },
   };
   const pacing = new Pacing();
   pacing.speed(state, 0, false);
@@ -46,10 +46,12 @@ test('a sentence appears, its event plays, and its picture holds until it is rea
   const [begins = 0, holds = 0, continues = 0] = play({ holdsNs: 2e6 }, [1, 2e6, 2.1e6]);
   expect(begins).toBeGreaterThan(0.3);
   expect(holds - begins).toBeGreaterThan(0.8);
-  expect(continues - holds).toBeGreaterThan(1);
+  // Eleven words, and a look at the picture.
+  expect(continues).toBeGreaterThan(4.5);
+  expect(continues - holds).toBeGreaterThan(3);
 });
 
-test('twelve virtual seconds without a sentence pass in less than five', () => {
+test('twelve virtual seconds without a sentence pass in less than five, once the last one is read', () => {
   const [begins = 0, ends = 0] = play({ holdsNs: 0 }, [1, 12e9]);
   expect(ends - begins).toBeLessThan(5);
 });

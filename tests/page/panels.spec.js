@@ -211,7 +211,7 @@ test('a small frame shows the whole scene', async ({ page }) => {
   await page.setViewportSize({ width: 1024, height: 600 });
   await open(page, '?embed&speed=100');
   await runPhases(page, 3);
-  for (const what of ['[data-pick="node:5"]', '.close-up', '#headline', '#next'])
+  for (const what of ['[data-pick="node:5"]', '.client:not(.idle)', '#headline', '#next'])
     await expect(page.locator(what).first()).toBeInViewport({ ratio: 0.95 });
 });
 

@@ -1,6 +1,7 @@
 // The four phases, clicked through.
 
 import {
+  allowMotion,
   button,
   columnOf,
   digest,
@@ -18,6 +19,7 @@ import {
 test('the page opens on the hot shard, and Next phase runs each phase to its end', async ({
   page,
 }) => {
+  await allowMotion(page);
   await open(page);
   await expect(page.locator('body')).toHaveAttribute('data-phase', '1');
   await expect.poll(() => placement(page)).toEqual(PLACEMENT[1]);
@@ -27,7 +29,7 @@ test('the page opens on the hot shard, and Next phase runs each phase to its end
     await reachPhase(page, phase);
     await expect.poll(() => placement(page)).toEqual(PLACEMENT[phase]);
     await expect(page.getByTestId('safety')).toHaveText(/^Safety holds/);
-    await expect(button(page, 'Play')).toBeVisible();
+    await expect(page.locator('#next')).not.toContainText('next sentence');
   }
 });
 

@@ -23,6 +23,8 @@ export default defineConfig({
     navigationTimeout: 60_000,
     screenshot: 'only-on-failure',
     viewport: { width: 1440, height: 900 },
+    // The run then waits for the test, as it does for a reader who prefers no motion. See `allowMotion` in scope.js.
+    reducedMotion: 'reduce',
     permissions: ['clipboard-read', 'clipboard-write'],
     launchOptions: {
       ...(chromium ? { executablePath: chromium } : {}),

@@ -235,3 +235,23 @@ export async function drag(page, name, node, { isCrown = false, beforeDrop } = {
   await beforeDrop?.();
   await page.mouse.up();
 }
+
+/**
+ * The nodes that show an entry with these words in this state.
+ * @param {Page} page
+ * @param {'open' | 'committed' | 'doomed'} state
+ * @param {string} words
+ */
+export function nodesWith(page, state, words) {
+  return page
+    .locator(`.stage [data-testid=entry].${state}[aria-label*="${words}"]`)
+    .evaluateAll((all) => all.map((it) => it.dataset.node).sort());
+}
+
+/**
+ * Tests run with reduced motion, unless they call this.
+ * @param {Page} page
+ */
+export function allowMotion(page) {
+  return page.emulateMedia({ reducedMotion: 'no-preference' });
+}

@@ -5,14 +5,14 @@ import { atSize, button, expect, open, runPhases, test } from './scope.js';
 /** @import { Page } from '@playwright/test' */
 
 /**
- * For each node, the vertical middles of its name, its switch and its replicas.
+ * For each node, the horizontal middles of its name, its switch and its replicas.
  * @param {Page} page
  */
-function rows(page) {
+function columns(page) {
   return page.evaluate(() => {
     const middle = (/** @type {Element} */ element) => {
-      const { top, height } = element.getBoundingClientRect();
-      return top + height / 2;
+      const { left, width } = element.getBoundingClientRect();
+      return left + width / 2;
     };
     const all = (/** @type {string} */ selector) => [...document.querySelectorAll(selector)];
     return [1, 2, 3, 4, 5].map((node) => ({
@@ -35,10 +35,10 @@ for (const [width, height] of /** @type {const} */ ([
     await page.setViewportSize({ width, height });
     await open(page);
     await runPhases(page, 2);
-    await page.locator('.stage').evaluate((stage) => stage.scrollTo(0, 10_000));
-    for (const { name, power, chips } of await rows(page))
+    await page.locator('.stage').evaluate((stage) => stage.scrollTo(10_000, 10_000));
+    for (const { name, power, chips } of await columns(page))
       for (const middle of [...power, ...chips])
-        expect(Math.abs(middle - (name[0] ?? 0))).toBeLessThan(16);
+        expect(Math.abs(middle - (name[0] ?? 0))).toBeLessThan(40);
     // The last switch can be reached, and switches its own machine.
     await button(page, 'Crash n5').click();
     await expect(button(page, 'Restart n5')).toBeVisible();
@@ -88,7 +88,7 @@ test('64 shards scroll on a phone', async ({ page }) => {
   await button(page, 'Play').click();
   const scene = page.locator('#scene .stage');
   await scene.evaluate((element) => {
-    element.scrollLeft = element.scrollWidth;
+    element.scrollTop = element.scrollHeight;
   });
   await expect(scene.getByRole('button', { name: /^shard_64 on n1/ })).toBeInViewport();
   await expect(scene.locator('.chip').first()).not.toBeInViewport();

@@ -1,7 +1,17 @@
 // Each stop of the story shows what its sentence says, with its evidence and its code, on a phone and with a clicker.
 
 import { expectAccessible } from './axe.js';
-import { button, expect, nextStop, open, placement, reachPhase, runPhases, test } from './scope.js';
+import {
+  button,
+  expect,
+  nextStop,
+  nodesWith,
+  open,
+  placement,
+  reachPhase,
+  runPhases,
+  test,
+} from './scope.js';
 
 /** @import { Page } from '@playwright/test' */
 
@@ -27,76 +37,83 @@ const expectRow = (page, cells) =>
 
 /**
  * @param {Page} page
- * @param {string} selector of parts of the close-up
- * @param {(string | RegExp)[]} texts
+ * @param {RegExp[]} labels
  */
-const expectParts = (page, selector, texts) =>
-  expect(page.locator(`.close-up ${selector}`)).toHaveText(texts);
+const expectQuorums = (page, labels) => expect(page.locator('.quorum')).toHaveText(labels);
 
 /** What the picture has to show at each stop. */
 /** @type {Record<string, Check>} */
 const PICTURES = {
   async 'propose-split'(page) {
-    await expectParts(page, '.line:has(.is-present)', [/^n1.*split at 101/]);
+    await expect.poll(() => nodesWith(page, 'open', 'split at 101')).toEqual(['n1']);
+    await expectQuorums(page, [/1 of 3.*2/]);
     await expect(page.locator('.parcel').first()).toContainText('split at 101');
     await expect(evidence(page)).toContainText('key: 101, child: shard_b, epoch: v1');
     await expect(chips(page, 'b')).toHaveCount(0);
   },
   async 'apply-split'(page, sentence) {
-    await expectParts(page, '.line:has(.is-done) b', [nodeIn(sentence) ?? '']);
+    await expect
+      .poll(() => nodesWith(page, 'committed', 'split at 101'))
+      .toEqual([nodeIn(sentence)]);
     await expect(chips(page, 'b')).toHaveCount(1);
     await expect(chips(page, 'b', nodeIn(sentence))).toBeVisible();
-    await expect(page.locator('.close-up .is-present').first()).toBeVisible();
-    await expect(page.locator('.chip[data-receded]')).toHaveCount(2);
+    await expectQuorums(page, [/of 3.*✓/]);
   },
   async split(page) {
-    await expectParts(page, '.fact', Array(3).fill(['1–100', '101–200']).flat());
+    await expect(page.locator('[data-testid=keys][data-last="100"]')).toHaveCount(3);
+    await expect(page.locator('[data-testid=keys][data-first="101"]')).toHaveCount(3);
     await expectRow(page, /^([LFC] ){3}– –$/);
   },
   async 'child-leads'(page) {
-    await expectParts(page, '.bracket', [/of 3 ✓/]);
+    await expectQuorums(page, [/of 3 votes.*✓/]);
+    await expect(page.locator('.chip[data-receded]')).toHaveCount(3);
     await expectRow(page, /L/);
   },
-  'stale-route': (page) =>
-    expectParts(page, '.line', [/version 1 refused/, /shard_a 1–100, version 2/]),
+  async 'stale-route'(page, sentence) {
+    const client = /client \d/.exec(sentence.toLowerCase())?.[0];
+    await expect(page.locator('.client[data-subject]')).toHaveAccessibleName(
+      new RegExp(`${client}.*try 2`),
+    );
+    await expect(page.getByText(`${client} now knows epoch 2`)).toBeVisible();
+  },
   async 'two-shards'(page) {
     await expect
       .poll(() => placement(page))
       .toEqual({ shard_a: 'L F F – –', shard_b: 'L F F – –' });
     await expect(evidence(page)).toHaveText(/^No request failed.* \d\d\sms\.$/);
     await expect(page.locator('.scene .load')).toHaveText([
-      /leading 100%/,
-      /following/,
-      /following/,
+      /100% busy/,
+      /\b\d\d% busy/,
+      /\b\d\d% busy/,
     ]);
   },
   async room(page, sentence) {
     await expect(chips(page, 'b', nodeIn(sentence))).toHaveClass(/uninitialized/);
-    await expectParts(page, '.tile:has(.is-present)', [`${nodeIn(sentence)}empty`]);
+    await expect(page.locator(`[data-testid=entry][data-node=${nodeIn(sentence)}]`)).toHaveCount(0);
   },
   snapshot: (page) => expect(page.locator('.snapshot-copy').first()).toBeVisible(),
   async 'add-learner'(page) {
-    await expectParts(page, '.fact', ['leader', 'voter', 'voter', 'no vote', 'no vote']);
+    await expect(chips(page, 'b').filter({ hasText: 'no vote' })).toHaveCount(2);
+    await expectQuorums(page, [/3 of 3/]);
     await expectRow(page, /[NU] [NU]$/);
   },
   async 'caught-up'(page) {
     await expectRow(page, /N N$/);
-    await expectParts(page, '.tile:has(.gauge.is-present) b', ['n4', 'n5']);
+    await expect(chips(page, 'b').filter({ hasText: 'caught up' })).toHaveCount(2);
   },
-  promote: (page) =>
-    expectParts(page, '.bracket', [/^old.*1 of 3, needs 2/, /^new.*1 of 5, needs 3/]),
-  joint: (page) => expectParts(page, '.bracket', [/^old.*of 3 ✓/, /^new.*of 5 ✓/]),
-  'leave-joint': (page) => expectParts(page, '.bracket', [/^voters.*of 5 ✓/]),
+  promote: (page) => expectQuorums(page, [/old.*1 of 3.*2/, /new.*1 of 5.*3/]),
+  joint: (page) => expectQuorums(page, [/old.*of 3.*✓/, /new.*of 5.*✓/]),
+  'leave-joint': (page) => expectQuorums(page, [/of 5.*✓/]),
   async transfer(page) {
-    await expectParts(page, '.fact', [/to n4/, 'from n1']);
-    await expect(page.locator('.parcel')).toHaveText('take over');
+    await expect(chips(page, 'b', 'n1')).toContainText('transfer');
+    await expect(page.locator('.parcel')).toHaveText('take over ▸ n4');
   },
   async remove(page) {
     await expect(chips(page, 'b').filter({ hasText: 'removed' })).toHaveCount(3);
-    await expectParts(page, '.fact', ['removed', 'removed', 'removed', 'leader', 'voter']);
+    await expectQuorums(page, [/2 of 2/]);
   },
   async destroy(page) {
-    await expectParts(page, '.tile:has(s) b', ['n1', 'n2', 'n3']);
+    await expect(page.locator('.chip.tombstone')).toHaveCount(3);
     await expectRow(page, /^– – – /);
   },
   async 'won-back'(page) {
@@ -105,6 +122,7 @@ const PICTURES = {
       ((await evidence(page).textContent()) ?? '').match(/\d+/g)?.map(Number) ?? [];
     expect(now).toBeGreaterThan(before * 1.6);
     expect(fast).toBeLessThan(slow * 0.8);
+    await expect(page.getByRole('button', { name: /no crash.*third/ })).toBeVisible();
     // The two shards show the same throughput.
     const rates = await page.locator('.range text[text-anchor="end"]').allTextContents();
     expect(rates.reduce((sum, rate) => sum + Number.parseInt(rate, 10), 0)).toBe(now);
@@ -125,7 +143,7 @@ for (const [device, width, height, colorScheme, tag] of VIEWS) {
     tag: [tag].flat(),
   }, async ({ page }) => {
     await page.setViewportSize({ width, height });
-    await page.emulateMedia({ colorScheme, reducedMotion: 'reduce' });
+    await page.emulateMedia({ colorScheme });
     await open(page, device === 'a clicker' ? '?lecture&speed=1/50' : '?speed=1/50');
     const press = () =>
       device === 'a phone'
@@ -137,6 +155,7 @@ for (const [device, width, height, colorScheme, tag] of VIEWS) {
       seen.push(stop);
       const sentence = (await page.locator('#headline').textContent()) ?? '';
       await test.step(sentence, () => PICTURES[stop]?.(page, sentence));
+      await expect(page.getByTestId('client').filter({ visible: true })).toHaveCount(6);
       // The story has no outage, so nothing is red.
       await expect(page.locator('.range .bad')).toHaveCount(0);
       const overflows = await evidence(page).evaluate(

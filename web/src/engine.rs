@@ -12,7 +12,7 @@ use shardscope_sim::view::{
 };
 use shardscope_sim::{
     CHALLENGES, Challenge, ChallengeView, Check, CommandReference, Commentary, Key, LESSONS,
-    Lesson, LessonView, Load, OPENRAFT_VERSION, Options, Question, Recording, ReplayPlan,
+    Lesson, LessonView, Load, OPENRAFT_VERSION, Options, Question, Reading, Recording, ReplayPlan,
     SCENARIOS, SOURCE_DIGEST, Scenario, SceneDetails, Script, ScriptFile, SeekPlan, Session,
     Simulation, TestAssertions, Timeline, VERSION,
 };
@@ -206,11 +206,11 @@ shardscope_engine::declare_calls! {
         }
 
         /// The results of `view` and `commentary`, for the cost of one view.
-        fn narratedView(&mut self, logs: bool) -> (View, Commentary) {
-            Simulation::narrated_view(&self.0, logs)
+        fn narratedView(&mut self, logs: bool, reading: Option<Reading>) -> (View, Commentary) {
+            Simulation::narrated_view_for(reading.unwrap_or_default(), &self.0, logs)
         }
 
-        /// The sentences so far, and the picture of the last one's subject.
+        /// The sentences so far, and what the stage shows of the last one's subject.
         fn commentary(&mut self) -> Commentary {
             Simulation::commentary(&self.0)
         }

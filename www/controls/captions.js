@@ -85,6 +85,7 @@ export class CaptionSteps {
     // Other captions may have the same timestamp, so select this one explicitly.
     const newestId = captionsOf(store.state).at(-1)?.id ?? '';
     if (id !== newestId) store.set({ caption: { id, newestId } });
+    else if (goesToHead) session.wait();
   }
 
   /** Continues the run up to its next caption. */

@@ -4,7 +4,6 @@ import { byId, setAttribute } from '../dom.js';
 import { count, keyRange } from '../format.js';
 import { html, render } from '../vendor/lit-html.js';
 import { handleKeyOf } from '../view/cut.js';
-import { boardOf } from '../view/headline.js';
 import { partOf } from '../view/scale.js';
 
 /** @import { Session } from '../session.js' */
@@ -44,10 +43,7 @@ export class CutHandle {
     const shard = this.#shardAt(key);
     // Sleeping shards are condensed on the bar, but the slider moves evenly.
     slider.hidden =
-      !shard ||
-      !this.scene.geometry ||
-      boardOf(state) !== null ||
-      Boolean(view?.sleepingRanges.length);
+      !shard || !this.scene.geometry?.size.hasBar || Boolean(view?.sleepingRanges.length);
     const isPreviewed = selection.kind === 'shard' && state.commentary;
     const sides =
       isPreviewed && shard && key !== null && key > shard.first ? this.#sidesOf(shard, key) : [];
@@ -58,12 +54,10 @@ export class CutHandle {
     setAttribute(slider, 'max', view.keySpace.last);
     if (slider.value !== String(key)) slider.value = String(key);
     setAttribute(slider, 'aria-valuetext', `key ${key} in ${shard?.name}`);
-    const { top, height } = this.scene.barPosition();
+    const { left, top, width, height } = this.scene.barPosition();
+    slider.style.setProperty('--left', `${left}px`);
     slider.style.top = `${top + height}px`;
-    slider.style.setProperty(
-      '--track',
-      `${partOf(view, view.keySpace.last) * this.scene.stageSize.width}px`,
-    );
+    slider.style.setProperty('--track', `${partOf(view, view.keySpace.last) * width}px`);
   }
 
   /**

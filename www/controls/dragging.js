@@ -3,6 +3,7 @@
 import { byId, setText } from '../dom.js';
 import { heldPieces, moveOf } from '../moves.js';
 import { selectionFor } from '../selection.js';
+import { thirdReplicaOf } from '../view/next-action.js';
 
 /** @import { Move } from '../moves.js' */
 /** @import { Session } from '../session.js' */
@@ -121,9 +122,10 @@ export class Dragging {
     event.stopPropagation();
     const node = Number(target.getAttribute('data-target'));
     const { state } = this.store;
-    const move = heldPieces(state)
-      .map((piece) => moveOf(state, piece, node))
-      .find(({ command }) => command);
+    const offer = { command: thirdReplicaOf(state), label: '', text: '' };
+    const move = [...heldPieces(state).map((piece) => moveOf(state, piece, node)), offer].find(
+      ({ command }) => command,
+    );
     // The target disappears, and the keyboard must not lose its place.
     const head = this.scene.surface.querySelector(`[data-pick="node:${node}"]`);
     if (event.detail === 0 && head instanceof SVGElement) head.focus();

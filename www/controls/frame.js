@@ -51,10 +51,10 @@ class Frame {
   }
 
   /** @param {State} state */
-  update({ runId, view, playing }) {
+  update({ runId, view, playing, isServing }) {
     const moment = `${runId} ${view?.steps}`;
     // While the run plays, the link is only computed on a click.
-    if (!view || playing || moment === this.linked) return;
+    if (!view || playing || isServing || moment === this.linked) return;
     this.linked = moment;
     this.#updateLink();
   }

@@ -41,8 +41,6 @@ const COLOURS = { fill: 'fill-opacity', stroke: 'stroke-opacity', 'stop-color': 
 const ONLY_ON_PAGE = /^(aria-.*|data-.*|class|role|style|tabindex)$/;
 /** Free space around a picture, in pixels of the page. */
 const MARGIN = 16;
-/** The number of straight lines that stand for the curve of a message. */
-const CURVE_SEGMENTS = 24;
 /** PNG pixels per page pixel: enough to look sharp on paper and on a projector. */
 const SCALE = 2;
 
@@ -54,9 +52,7 @@ const SCALE = 2;
  * @returns {Promise<Blob | null>}
  */
 export async function pictureOf(what, format, ruleOff = null) {
-  const frame = document.querySelector(
-    what === 'scene' ? ':is(.stage, .board):not([hidden])' : ':has(> #timeline)',
-  );
+  const frame = document.querySelector(what === 'scene' ? '.stage' : ':has(> #timeline)');
   if (!(frame instanceof HTMLElement)) return null;
   const picture = standalone(frame, ruleOff);
   return format === 'png' ? png(picture) : new Blob([picture.text]);
@@ -73,7 +69,12 @@ function copyOf(drawing) {
   copyLook(drawing, copy, attributesOf(drawing), {});
   const place = { x: MARGIN, y: MARGIN, width: clientWidth, height: clientHeight };
   for (const [name, value] of Object.entries(place)) copy.setAttribute(name, String(value));
-  copy.setAttribute('viewBox', [scrollLeft, scrollTop, clientWidth, clientHeight].join(' '));
+  // The scene of a lesson or a lecture is magnified.
+  const scale = drawing.viewBox.baseVal?.width / drawing.getBoundingClientRect().width || 1;
+  copy.setAttribute(
+    'viewBox',
+    [scrollLeft, scrollTop, clientWidth, clientHeight].map((it) => it * scale).join(' '),
+  );
   copy.setAttribute('overflow', getComputedStyle(drawing).overflow);
   return copy;
 }
@@ -92,7 +93,7 @@ function standalone(frame, ruleOff) {
   paper.setAttribute('fill', plain(getComputedStyle(document.body).backgroundColor).colour);
   const picture = createSvg('svg', { width, height, viewBox: `0 0 ${width} ${height}` });
   const drawings = [...frame.children].filter((child) => child instanceof SVGSVGElement);
-  picture.append(paper, ...drawings.map(copyOf), ...traceHtml(frame));
+  picture.append(paper, ...drawings.map(copyOf));
   if (ruleOff) {
     const { color, fontFamily } = getComputedStyle(frame);
     const look = {
@@ -112,91 +113,6 @@ function standalone(frame, ruleOff) {
     // Some programs cannot parse quoted `url()` references.
     .replaceAll(/url\(&quot;(.*?)&quot;\)/g, 'url($1)');
   return { text, width, height };
-}
-
-/**
- * The close-up or the board as rectangles and texts. It is HTML, which few programs can show inside an SVG.
- * @param {HTMLElement} frame
- */
-function traceHtml(frame) {
-  const origin = frame.getBoundingClientRect();
-  const boxOf = (/** @type {DOMRect} */ { x, y, width, height }) => ({
-    x: x - origin.x + MARGIN,
-    y: y - origin.y + MARGIN,
-    width,
-    height,
-  });
-  const paint = (/** @type {string} */ css) => plain(css).colour;
-  return [...frame.querySelectorAll('.close-up *, .board :not(button)')].flatMap((element) => {
-    const style = getComputedStyle(element);
-    if (style.clipPath !== 'none' || !element.checkVisibility()) return [];
-    const box = boxOf(element.getBoundingClientRect());
-    const filled = (box.width * Number.parseFloat(style.getPropertyValue('--fill'))) / 100;
-    const fill = paint(style.color);
-    /** @type {SVGElement[]} */
-    const shapes = [];
-    if (element.matches('.fact, .box')) {
-      const edge = {
-        stroke: paint(style.borderTopColor),
-        'stroke-width': Number.parseFloat(style.borderTopWidth),
-        'stroke-dasharray': style.borderTopStyle === 'solid' ? 'none' : '5 4',
-      };
-      shapes.push(
-        createSvg('rect', { ...box, ...edge, rx: 5, fill: paint(style.backgroundColor) }),
-      );
-      if (filled > 0)
-        shapes.push(createSvg('rect', { ...box, width: filled, rx: 5, fill, opacity: 0.15 }));
-    }
-    if (element.matches('.has-wall')) {
-      const { left, borderLeftColor } = getComputedStyle(element, '::before');
-      const d = `M${box.x + Number.parseFloat(left) + 2.5} ${box.y}v${box.height}`;
-      const stroke = paint(borderLeftColor);
-      shapes.push(createSvg('path', { d, stroke, 'stroke-width': 3, 'stroke-dasharray': '7 5' }));
-    }
-    if (element instanceof SVGPathElement && element.closest('.lane')) {
-      // The lane is stretched, and other programs would stretch its strokes too.
-      const points = Array.from({ length: CURVE_SEGMENTS + 1 }, (_, i) => {
-        const point = element.getPointAtLength((element.getTotalLength() * i) / CURVE_SEGMENTS);
-        const { x, y } = point.matrixTransform(element.getScreenCTM() ?? undefined);
-        return [x - origin.x + MARGIN, y - origin.y + MARGIN].map(Math.round);
-      });
-      const line = { fill: 'none', stroke: paint(style.stroke), 'stroke-width': 1.5 };
-      shapes.push(createSvg('polyline', { ...line, points: points.join(' ') }));
-    }
-    if (element.matches('.bracket')) {
-      const bar = {
-        ...box,
-        y: box.y + (element.matches('.above') ? box.height - 9 : 5),
-        height: 4,
-        fill,
-      };
-      shapes.push(
-        createSvg('rect', { ...bar, opacity: 0.2 }),
-        createSvg('rect', { ...bar, width: filled }),
-      );
-    }
-    const font = ['font-family', 'font-size', 'font-weight'].map((name) => [
-      name,
-      style.getPropertyValue(name),
-    ]);
-    const look = {
-      ...Object.fromEntries(font),
-      fill,
-      'text-decoration': style.textDecorationLine,
-      'dominant-baseline': 'central',
-    };
-    for (const node of element.childNodes) {
-      // Word by word, because a text can wrap.
-      for (const { 0: word, index } of node instanceof Text ? node.data.matchAll(/\S+/g) : []) {
-        const range = new Range();
-        range.setStart(node, index);
-        range.setEnd(node, index + word.length);
-        const { x, y, height } = boxOf(range.getBoundingClientRect());
-        shapes.push(createSvg('text', { ...look, x, y: y + height / 2 }, word));
-      }
-    }
-    return shapes;
-  });
 }
 
 /** @typedef {Record<string, string>} Attributes */

@@ -28,11 +28,16 @@ const STEP_MIN_NS = 6e6;
  */
 export function wirePlayback(store, session, dialogs, address) {
   const next = buttonById('next');
+  let hasSkipped = false;
   next.addEventListener('click', async (event) => {
-    // The second click of a double click is ignored: the button has another label by then.
-    if (event.detail > 0 && event.detail % 2 === 0) return undefined;
+    const { command, scenario, plays, skips, answers, opensGallery, calls } = nextAction(
+      store.state,
+    );
+    // The second click of a double click is ignored, because the button has another label by then. Only skips repeat.
+    if (event.detail > 0 && event.detail % 2 === 0 && !(skips && hasSkipped)) return undefined;
     if (next.ariaDisabled === 'true') return undefined;
-    const { command, scenario, plays, answers, opensGallery, calls } = nextAction(store.state);
+    hasSkipped = Boolean(skips);
+    if (skips) return session.skipSentence();
     if (calls) return session[calls]();
     if (plays) return session.toggle();
     if (answers) return session.playToAnswer();

@@ -17,6 +17,7 @@ const SCRIPT = 'shardscope-script';
  *   saved: string,
  *   steps: number,
  *   digest: string,
+ *   isWaiting?: boolean,
  *   startOptions: State['startOptions'],
  * }} Kept
  */
@@ -54,6 +55,7 @@ export class Reload {
     if (kept.address !== location.href) return false;
     await this.session.reopen(kept.saved, kept.steps, kept.startOptions);
     const { runId, view } = this.store.state;
+    if (kept.isWaiting) this.session.wait();
     // Keep the restored run on the next reload too, even if the user does nothing.
     this.first = { runId, moment: '' };
     if (view?.steps === kept.steps && view.digest !== kept.digest)
@@ -64,10 +66,12 @@ export class Reload {
   }
 
   /** @param {State} state */
-  update({ runId, view, playing, commandCount, branches, isOpening, panic }) {
+  update({ runId, view, playing, isWaiting, commandCount, branches, isOpening, panic }) {
     if (!view || isOpening || panic) return;
     // While the run plays, save only after commands: the engine can replay everything else.
-    const place = playing ? '' : ` ${view.steps} ${branches.map(({ id, name }) => id + name)}`;
+    const place = playing
+      ? ''
+      : ` ${isWaiting || view.steps} ${branches.map(({ id, name }) => id + name)}`;
     const moment = `${runId} ${commandCount}${place}`;
     if (runId !== this.first.runId) this.first = { runId, moment };
     if (moment === this.moment) return;
@@ -83,7 +87,7 @@ export class Reload {
 
   /** Stores the run as last saved: a browser that is leaving the page does not wait for the engine. */
   #keep() {
-    const { runId, view, panic, startOptions } = this.store.state;
+    const { runId, view, panic, startOptions, isWaiting } = this.store.state;
     const isNew = this.first.runId === runId && this.first.moment === this.moment;
     try {
       sessionStorage.setItem(SCRIPT, this.editor.value);
@@ -92,7 +96,7 @@ export class Reload {
       const { steps, digest } = view;
       const address = location.href;
       /** @type {Kept} */
-      const kept = { address, saved, steps, digest, startOptions };
+      const kept = { address, saved, steps, digest, startOptions, isWaiting };
       sessionStorage.setItem(RUN, JSON.stringify(kept));
     } catch {
       // Storage is denied or full: the address still has the start of the run.

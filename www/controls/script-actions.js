@@ -59,8 +59,10 @@ export function wireScriptActions(store, session) {
     save(new Blob([script]), `${name || 'script'}.txt`);
   };
   buttonById('script-save').addEventListener('click', () =>
-    orShowMistake('Not saved.', saveAsScenario),
+    orShowMistake(session, 'Not saved.', saveAsScenario),
   );
-  buttonById('script-link').addEventListener('click', () => orShowMistake('No link.', copyLink));
+  buttonById('script-link').addEventListener('click', () =>
+    orShowMistake(session, 'No link.', copyLink),
+  );
   buttonById('script-file').addEventListener('click', saveAsFile);
 }

@@ -30,10 +30,11 @@ function clearProblem() {
 
 /**
  * Runs an action on the script. If the script has an error, shows the error and selects its line.
+ * @param {Session} session
  * @param {string} failed the sentence that says what was not done
  * @param {() => unknown} work
  */
-export async function orShowMistake(failed, work) {
+export async function orShowMistake(session, failed, work, fromStart = true) {
   const text = /** @type {HTMLTextAreaElement} */ (byId('script-text'));
   clearProblem();
   try {
@@ -43,7 +44,10 @@ export async function orShowMistake(failed, work) {
     const sentence = reason.charAt(0).toUpperCase() + reason.slice(1).replace(/[^.?]$/, '$&.');
     setText(byId('script-problem'), `${failed} ${sentence}`);
     text.setAttribute('aria-invalid', 'true');
-    selectLine(text, Number(/line (\d+)/.exec(reason)?.[1] ?? 0));
+    selectLine(
+      text,
+      (await session.query('lineOfMistake', text.value, fromStart).catch(() => 0)) ?? 0,
+    );
   }
 }
 
@@ -55,7 +59,12 @@ export function wireScript(session) {
   // After a reload, the browser restores what was typed.
   text.value ||= isOwnApplication() ? OWN_EXAMPLE : EXAMPLE;
   const start = (/** @type {boolean} */ fromStart) =>
-    orShowMistake('Nothing was run.', () => session.runScript(text.value, fromStart));
+    orShowMistake(
+      session,
+      'Nothing was run.',
+      () => session.runScript(text.value, fromStart),
+      fromStart,
+    );
   text.addEventListener('input', () => text.removeAttribute('aria-invalid'));
   buttonById('script-run').addEventListener('click', () => start(false));
   buttonById('script-restart').addEventListener('click', () => start(true));

@@ -28,6 +28,8 @@ export function createShareSheet(store, address) {
         byId('share-dialog').showPopover();
         return;
       }
+      // The link is for this moment.
+      store.set({ isWaiting: false });
       const made = address.showNow();
       const isCopied = await copy(made);
       const link = await made;

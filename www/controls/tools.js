@@ -76,8 +76,11 @@ export class Tools {
     const button =
       view && buttonsFor(view, selection, sceneDetails).find((other) => other.id === id);
     if (!button) return;
-    // On a phone, the toolbar would hide the split.
-    if (button.command.type === 'split' && this.scene.geometry?.turned)
+    // The toolbar would hide the new replica, and on a phone the split too.
+    if (
+      selection.kind === 'place' ||
+      (button.command.type === 'split' && this.scene.geometry?.isStacked)
+    )
       this.store.set(selectionFor(view, 'none:0'));
     if (staysPaused) this.session.submit(button.command);
     else this.session.submitAndAnswer(button.command);

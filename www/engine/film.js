@@ -1,6 +1,8 @@
 // A film of a run: what the page draws at each moment. Rust writes it (crates/engine/src/cluster/film.rs). It lets the
 // page go back in time without rerunning anything. Used by film-engine.js.
 
+import { nodeAtEnd } from '../selection.js';
+
 /** @import { Activity, Cause, MarkedEvent, Interruption, Message, MessageDiagram, Moment, Operation, Operations, SentMessage, View } from '../types.d.ts' */
 
 /** @typedef {[fired: number, timeNs: number, commands: number, steps: number, event: number, view: { $: number }]} PackedFrame */
@@ -93,16 +95,18 @@ export class Film {
   viewAt(at, timeNs) {
     const view = this.view(at);
     if (timeNs === view.timeNs) return view;
-    return { ...view, timeNs, messages: this.#messagesAt(view.messages, timeNs) };
+    return { ...view, timeNs, messages: this.#messagesAt(view, timeNs) };
   }
 
   /**
-   * @param {Message[]} known those of the last frame
+   * @param {View} view of the last frame
    * @param {number} timeNs
    */
-  #messagesAt(known, timeNs) {
+  #messagesAt(view, timeNs) {
+    const known = view.messages;
     const ofClients = known.filter(
-      ({ from, to, dueNs }) => /c/.test(from + to) && (dueNs ?? timeNs) >= timeNs,
+      ({ from, to, dueNs }) =>
+        !(nodeAtEnd(view, from) && nodeAtEnd(view, to)) && (dueNs ?? timeNs) >= timeNs,
     );
     /** @type {Message[]} */
     const inFlight = [];
@@ -110,7 +114,7 @@ export class Film {
       const sent = this.messages[i];
       if (!sent || sent.sentNs < timeNs - FLIGHT_MAX_NS) break;
       const { kind, reply, shard, sentNs, endedNs } = sent;
-      const [from, to] = [`n${sent.from}`, `n${sent.to}`];
+      const [from, to] = /** @type {const} */ ([`n${sent.from}`, `n${sent.to}`]);
       if (endedNs !== null && endedNs < timeNs) continue;
       const same = known.find((one) => one.sentNs === sentNs && one.from === from && one.to === to);
       const rest = { ok: true, bytes: 0, summary: '', dueNs: endedNs };

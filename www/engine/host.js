@@ -33,6 +33,7 @@ export const QUERIES = /** @type {const} */ ({
     'countermeasures',
     'exportRecording',
     'incidentReport',
+    'lineOfMistake',
     'measureWithSeed',
     'outcomeWithSeed',
     'replayStatistics',
@@ -288,9 +289,26 @@ export class EngineHost {
    * Advances the run while it plays.
    * @param {number} speed virtual seconds in a second
    * @param {boolean} stopsAtEvents
+   * @param {number} limitNs
    */
-  poll(speed, stopsAtEvents) {
-    this.#now.player.poll(speed, stopsAtEvents);
+  poll(speed, stopsAtEvents, limitNs) {
+    this.#now.player.poll(speed, stopsAtEvents, limitNs);
+    return this.#now.reporter.report();
+  }
+
+  skipSentence() {
+    this.#now.player.skipSentence();
+  }
+
+  /** @param {number} byNs how far the run advances while the page waits for a click */
+  serve(byNs) {
+    this.#now.run.serve(byNs);
+    return this.#now.reporter.report();
+  }
+
+  /** @param {{ hasPassed: boolean | null, text: string } | null} result of a challenge's test, for this moment */
+  showTest(result) {
+    this.#now.run.showTest(result);
     return this.#now.reporter.report();
   }
 

@@ -47,6 +47,11 @@ export class Keyframing {
     this.filled = { headNs: 0, toNs: 0 };
   }
 
+  /** Whether a keyframe takes too little time to be noticed. */
+  get isQuick() {
+    return this.durationMs <= NOTICEABLE_MS;
+  }
+
   /** Takes a keyframe, and drops others if they need too much memory. */
   take() {
     const start = performance.now();
@@ -68,7 +73,7 @@ export class Keyframing {
   takeIfDue(isFast, lastCommandMs) {
     this.keyframes.pack(PACKING_MS);
     const now = performance.now();
-    const isNoticeable = this.durationMs > NOTICEABLE_MS;
+    const isNoticeable = !this.isQuick;
     if (isNoticeable && now - lastCommandMs < UNDISTURBED_MS) return;
     const apart = [APART_MS, this.durationMs / TIME_SHARE];
     if (isFast) apart.push(FAST_APART_MS);

@@ -1,8 +1,9 @@
-// Chooses the speed of virtual time if the user has not. It shows a sentence, plays its event, and holds the picture
-// until the sentence is read. Then it speeds up until the next one. Used by loop.js.
+// Chooses the speed of virtual time if the user has not. It shows a sentence, plays its event, and then moves slowly
+// towards the next sentence until this one is read. Then it speeds up. Used by loop.js.
 
+import { nodeAtEnd } from '../selection.js';
 import { flightsOf } from '../view/flights.js';
-import { captionsOf, identityOf, isCatchingUp, isNarrated } from '../view/headline.js';
+import { captionsOf, identityOf, isCatchingUp, TIMING_OUT_PERMILLE } from '../view/headline.js';
 
 /** @import { State, View } from '../types.d.ts' */
 
@@ -19,8 +20,8 @@ export const SPEEDS = new Map([
   ['100', 100],
 ]);
 
-/** The time to notice a new sentence, and to read each word. People read four to five words a second. */
-const [START_S, WORD_S] = [0.4, 0.19];
+/** The time to notice a new sentence, to read each word, and to look at its subject. */
+const [START_S, WORD_S, LOOK_S] = [0.4, 0.25, 1.5];
 /** The event of a sentence plays for this long. */
 const EVENT_S = 0.9;
 /** The lowest speed otherwise: a message, which takes 2 to 4 ms, travels for half a second. */
@@ -29,6 +30,10 @@ const FOLLOWED_SPEED = 0.006;
 const SNAPSHOT_S = 1.2;
 /** The highest speeds: while only clients send requests, while the page waits for something, and in a scenario. */
 const [IDLE_SPEED, WAITING_SPEED, SCENARIO_SPEED] = [0.02, 2, 8];
+/** While the page waits and no message travels: a heartbeat every few seconds. */
+const BETWEEN_MESSAGES_SPEED = 0.06;
+/** The highest speed while an election timer runs out. */
+const TIMER_SPEED = 1.2;
 /** The speed of a change in a challenge: a move takes about half a second. */
 const BUILDING_SPEED = 0.25;
 /** While nothing happens, the speed doubles after each of these intervals. */
@@ -47,6 +52,8 @@ export class Pacing {
     this.quietFromS = 0;
     /** The sequence number of the last major event. */
     this.seq = 0;
+    /** The run must not pass this time yet, because the next sentence would replace one that is being read. */
+    this.limitNs = Number.POSITIVE_INFINITY;
   }
 
   /**
@@ -57,6 +64,9 @@ export class Pacing {
    */
   speed(state, nowS, willPause) {
     const { view, runId } = state;
+    this.limitNs = Number.POSITIVE_INFINITY;
+    this.wasPlaying &&= !state.isServing;
+    if (state.isServing && view) return isQuiet(view) ? BETWEEN_MESSAGES_SPEED : FOLLOWED_SPEED;
     if (state.chosenSpeed > 0 || !view) return state.chosenSpeed || FOLLOWED_SPEED;
     // In a challenge, the reader already knows the steps of a move, and wants its result.
     if (state.commentary?.challenge && willPause)
@@ -66,7 +76,7 @@ export class Pacing {
     if (identityOf(headline) !== this.headline) {
       this.headline = identityOf(headline);
       this.playsFromS = nowS + START_S;
-      this.readUntilS = this.playsFromS + (headline?.text.split(' ').length ?? 0) * WORD_S;
+      this.readUntilS = this.playsFromS + (headline?.text.split(' ').length ?? 0) * WORD_S + LOOK_S;
       this.quietFromS = this.readUntilS;
     }
     // The user reads during a pause. But the sentence of a command appears just before its playback begins.
@@ -76,15 +86,24 @@ export class Pacing {
       [this.playsFromS, this.readUntilS] = [nowS, 0];
     if (!this.wasPlaying) this.quietFromS = Math.max(nowS, this.readUntilS);
     this.wasPlaying = state.playing;
-    if (this.#hasNewEvent(state) && !isNarrated(state))
+    if (this.#hasNewEvent(state) && !state.commentary?.isNarrated)
       this.quietFromS = Math.max(nowS, this.readUntilS);
     if (nowS < this.playsFromS) return 0;
     const { shownNs = 0, holdsNs = 0 } = headline ?? {};
     if (holdsNs === null) return FOLLOWED_SPEED * 2 ** ((nowS - this.playsFromS) / EVENT_S);
+    const endNs = (state.nextSentenceNs ?? holdsNs) - 1;
+    if (nowS < this.readUntilS && state.nextSentenceNs) this.limitNs = endNs;
     if (view.timeNs < holdsNs) return Math.max(holdsNs - (shownNs ?? 0), 1e6) / 1e9 / EVENT_S;
-    if (nowS < this.readUntilS) return 0;
+    if (nowS < this.readUntilS) {
+      // The speed rises evenly from 0, so the picture stays longest where it is clearest.
+      const fromS = this.playsFromS + (holdsNs > (shownNs ?? 0) ? EVENT_S : 0);
+      return Math.max(
+        0,
+        (2 * Math.max(0, endNs - holdsNs) * (nowS - fromS)) / (this.readUntilS - fromS) ** 2 / 1e9,
+      );
+    }
     const rising = FOLLOWED_SPEED * 2 ** ((nowS - this.quietFromS) / DOUBLE_S);
-    const showsSnapshots = headline?.topic === 'snapshot' || !isNarrated(state);
+    const showsSnapshots = headline?.topic === 'snapshot' || !state.commentary?.isNarrated;
     const limits = showsSnapshots ? snapshotSpeeds(state) : [];
     return Math.min(rising, highestSpeed(state, view, willPause), ...limits);
   }
@@ -103,7 +122,12 @@ export class Pacing {
  * @param {boolean} willPause
  */
 function highestSpeed(state, view, willPause) {
-  if (state.isRunningScript && isNarrated(state)) return SCENARIO_SPEED;
+  const isRunningOut = view.replicas.some(
+    ({ role, electionLeftPermille: left }) =>
+      role === 'follower' && left && left < TIMING_OUT_PERMILLE,
+  );
+  if (state.commentary?.isNarrated && isRunningOut) return TIMER_SPEED;
+  if (state.isRunningScript && state.commentary?.isNarrated) return SCENARIO_SPEED;
   const isWaiting =
     willPause ||
     view.phase.running > 0 ||
@@ -112,6 +136,19 @@ function highestSpeed(state, view, willPause) {
     isCatchingUp(state) ||
     view.shards.some((shard) => shard.availability !== 'writable');
   return isWaiting ? WAITING_SPEED : IDLE_SPEED;
+}
+
+/**
+ * Whether no client waits, and no message travels between two nodes.
+ * @param {View} view
+ */
+function isQuiet(view) {
+  const travels = (/** @type {View['messages'][number]} */ { from, to, dueNs }) =>
+    dueNs !== null && nodeAtEnd(view, from) && nodeAtEnd(view, to);
+  return (
+    !view.messages.some(travels) &&
+    view.clients.every(({ pending, attempts }) => !pending || attempts > 1)
+  );
 }
 
 /**

@@ -1,7 +1,7 @@
 // Advances a run while it plays, at the chosen speed or as fast as the machine can. Used by host.js.
 
 import { sentenceOf } from '../format.js';
-import { identityOf, isNarrated } from '../view/headline.js';
+import { identityOf } from '../view/headline.js';
 import { yieldToMessages } from './messages.js';
 import { awaitsFigures, FIGURES_NS, NO_STOPS } from './stops.js';
 
@@ -21,6 +21,10 @@ const TICK_MS = 40;
 const COMMAND_SHOWN_MS = 100;
 /** Above this speed, fewer keyframes are taken, because the engine has no time to spare. */
 const FULL_SPEED = 10;
+/** While a sentence is read, the run advances by at most this much: about one write. */
+const READING_NS = 12e6;
+/** A skip ends after this time, even without a new sentence. */
+const SKIP_MAX_NS = 4e9;
 const LAST_PHASE = 4;
 
 export class Player {
@@ -47,6 +51,13 @@ export class Player {
     this.endNs = 0;
     /** Virtual seconds per real second. */
     this.speed = 0;
+    /** The time that the run must not pass, because its sentence is still being read. */
+    this.limitNs = Number.POSITIVE_INFINITY;
+    /** The sentence that the user wants to skip, and the time at which that ends anyway. */
+    this.skip = { headline: '', untilNs: 0 };
+    /** The last sentence for which the player has looked ahead, and until when that stays. */
+    /** @type {{ headline: string, untilNs: number | null }} */
+    this.ahead = { headline: '', untilNs: null };
     /** How far the run was behind when it last reached `reachedNs`, in virtual time. */
     this.owedNs = 0;
     this.reachedNs = 0;
@@ -70,6 +81,7 @@ export class Player {
       this.owedNs = 0;
       this.playedFromNs = this.run.position.timeNs;
     }
+    [this.skip.untilNs, this.ahead.headline] = [0, ''];
     this.isPlaying = true;
     this.stopsAtPhaseEnd = end === 'phaseEnd';
     this.stopsAtAnswer = end === 'answer';
@@ -85,9 +97,11 @@ export class Player {
    * Advances the run to the time that it should have reached. The page calls this once a frame.
    * @param {number} speed
    * @param {boolean} stopsAtEvents whether to stop at each event that the page shows, so that it can slow down there
+   * @param {number} limitNs
    */
-  poll(speed, stopsAtEvents) {
+  poll(speed, stopsAtEvents, limitNs) {
     this.speed = speed;
+    this.limitNs = limitNs;
     this.stopsAtEvents = stopsAtEvents;
     this.lastPollMs = performance.now();
     if (this.isPlaying && !this.isTicking) {
@@ -96,6 +110,30 @@ export class Player {
     }
     if (!this.hasUnseenEvent) this.#advance();
     this.hasUnseenEvent = false;
+  }
+
+  skipSentence() {
+    this.skip = {
+      headline: identityOf(this.run.captions().at(-1)),
+      untilNs: this.run.position.timeNs + SKIP_MAX_NS,
+    };
+  }
+
+  /** Up to when the run can advance while its headline is read; `null` if that is unknown. */
+  nextSentenceNs() {
+    const { run } = this;
+    const newest =
+      this.isPlaying && this.stopsAtEvents ? run.commentary()?.steps.at(-1) : undefined;
+    const { timeNs } = run.position;
+    if (!newest || newest.holdsNs === null || Math.abs(newest.holdsNs - timeNs) > 2 * READING_NS)
+      return null;
+    const headline = `${identityOf(newest)} ${newest.holdsNs} ${run.lastCommandMs}`;
+    if (headline !== this.ahead.headline)
+      this.ahead = {
+        headline,
+        untilNs: run.lookAhead(Math.max(timeNs, newest.holdsNs) + READING_NS),
+      };
+    return this.ahead.untilNs;
   }
 
   /** Whether the machine has been unable to keep up with the chosen speed for a while. */
@@ -114,9 +152,14 @@ export class Player {
     const elapsedNs = (now - this.lastSliceMs) * 1e6 * this.speed;
     this.lastSliceMs = now;
     let dueNs = timeNs + Math.min(CATCH_UP_MS * 1e6 * this.speed, this.owedNs + elapsedNs);
+    dueNs = Math.min(dueNs, Math.max(timeNs, this.limitNs));
+    if (this.skip.untilNs > timeNs && this.skip.headline !== identityOf(run.captions().at(-1)))
+      this.skip.untilNs = 0;
+    const skips = this.skip.untilNs > timeNs;
+    if (skips) dueNs = this.skip.untilNs;
     if (this.endNs > 0) dueNs = Math.min(dueNs, this.endNs);
     try {
-      this.#advanceTo(Math.floor(dueNs), now + SLICE_MS);
+      this.#advanceTo(Math.floor(dueNs), now + SLICE_MS, skips);
     } catch (error) {
       this.isPlaying = false;
       if (error instanceof WebAssembly.RuntimeError) throw error;
@@ -127,9 +170,11 @@ export class Player {
     }
     const { stop } = run.position;
     this.reachedNs = run.position.timeNs;
-    this.laggingSinceMs = stop === 'paused' ? this.laggingSinceMs || now : 0;
+    this.laggingSinceMs = stop === 'paused' && !skips ? this.laggingSinceMs || now : 0;
     this.owedNs =
-      stop === 'targetReached' || stop === 'paused' ? Math.max(0, dueNs - this.reachedNs) : 0;
+      !skips && (stop === 'targetReached' || stop === 'paused')
+        ? Math.max(0, dueNs - this.reachedNs)
+        : 0;
     run.keyframing?.takeIfDue(this.speed > FULL_SPEED, run.lastCommandMs);
   }
 
@@ -137,16 +182,18 @@ export class Player {
    * Advances to a time, or to an event that the page must show.
    * @param {number} at
    * @param {number} deadlineMs
+   * @param {boolean} skips
    */
-  #advanceTo(at, deadlineMs) {
+  #advanceTo(at, deadlineMs, skips) {
     const { run } = this;
-    const atEvents = this.stopsAtEvents || this.stopsAtAnswer || this.earlierCaptions !== null;
+    const atEvents =
+      skips || this.stopsAtEvents || this.stopsAtAnswer || this.earlierCaptions !== null;
     const stops = { atPhaseEnd: this.stopsAtPhaseEnd, atFindings: true, atEvents };
     const headline = () => {
       const newest = run.commentary()?.steps.at(-1);
       return `${identityOf(newest)} ${newest?.holdsNs}`;
     };
-    const before = atEvents && isNarrated({ commentary: run.commentary() }) ? headline() : null;
+    const before = atEvents && run.commentary()?.isNarrated ? headline() : null;
     const isUntold = () => run.position.stop === 'event' && headline() === before;
     do {
       run.advance({ to: 'time', at }, stops, SLICE_MS);

@@ -66,6 +66,7 @@ export class Reporter {
       marks,
       branches: player.isPlaying ? null : run.playback.branches(),
       playing: player.isPlaying,
+      nextSentenceNs: player.nextSentenceNs(),
       isLagging: player.isLagging,
       headNs: run.position.headNs,
       isRunningScript: run.position.isRunningScript || player.endNs > 0,

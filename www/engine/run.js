@@ -1,13 +1,13 @@
 // The run that the engine simulates: its position, its view, and seeking. Each run has its own `Run`. Used by host.js, player.js and
 // reporter.js.
 
-import { shownCaptions } from '../view/headline.js';
+import { identityOf, shownCaptions } from '../view/headline.js';
 import { Keyframing } from './keyframing.js';
 import { send, yieldToMessages } from './messages.js';
 import { required } from './source.js';
 import { FIGURES_NS, NO_STOPS } from './stops.js';
 
-/** @import { Command, Commentary, SeekTarget, StopConditions, View } from '../types.d.ts' */
+/** @import { Command, Commentary, Reading, SeekTarget, StopConditions, View } from '../types.d.ts' */
 /** @import { Source } from './source.js' */
 
 /** How long a seek works before it handles messages from the page. */
@@ -18,6 +18,8 @@ const STEPS_BEFORE = 100;
 const FIRST_LEADERS_NS = 100e6;
 /** How long a replay continues after its last command: see `RUN_ON` in crates/engine/src/replay/plan.rs. */
 const REPLAY_REST_NS = 5e9;
+/** While the page waits for a click, keyframes are this far apart. */
+const SERVED_APART_NS = 200e6;
 /** Later than any event. */
 const END_NS = Number.MAX_SAFE_INTEGER;
 
@@ -52,6 +54,8 @@ export class Run {
     /** The commentary that came with that view. */
     /** @type {Commentary | null} */
     this.cachedCommentary = null;
+    /** @type {Reading} */
+    this.reading = { waitingSinceNs: null, test: null };
     this.seed = this.view().seed;
     /** The recording up to the last command, to reproduce a panic. It includes a command that is being applied. */
     this.recording = wasm?.engine.recording(false) ?? '';
@@ -71,7 +75,10 @@ export class Run {
   view() {
     const { wasm } = this.source;
     if (wasm && !this.cachedView)
-      [this.cachedView, this.cachedCommentary] = wasm.engine.narratedView(this.showsLogs);
+      [this.cachedView, this.cachedCommentary] = wasm.engine.narratedView(
+        this.showsLogs,
+        this.reading,
+      );
     this.cachedView ??= this.playback.view(this.showsLogs);
     return this.cachedView;
   }
@@ -107,8 +114,50 @@ export class Run {
    * @param {number} sliceMs
    */
   advance(target, stops, sliceMs) {
+    this.reading.waitingSinceNs = null;
     this.#moveTo(this.playback.advance(target, stops, sliceMs));
     return this.position;
+  }
+
+  /** @param {number} byNs how far the run advances while the page waits for a click */
+  serve(byNs) {
+    const { timeNs } = this.position;
+    const [at, sinceNs] = [timeNs + Math.ceil(byNs), this.reading.waitingSinceNs ?? timeNs];
+    this.advance({ to: 'time', at }, { ...NO_STOPS, atFindings: true }, SEEK_SLICE_MS);
+    this.reading.waitingSinceNs = sinceNs;
+    if (Math.floor(at / SERVED_APART_NS) > Math.floor(timeNs / SERVED_APART_NS))
+      this.keyframing?.takeIfDue(false, 0);
+  }
+
+  /** @param {{ hasPassed: boolean | null, text: string } | null} result */
+  showTest(result) {
+    const { digest, timeNs } = this.view();
+    this.reading.test = result && { ...result, digest, timeNs };
+    this.cachedView = null;
+  }
+
+  /**
+   * Runs ahead in a copy, up to the next sentence or the end of playback, and returns that time.
+   * @param {number} latestNs
+   * @returns {number | null} `null` if a copy would take too long
+   */
+  lookAhead(latestNs) {
+    const { wasm } = this.source;
+    if (!wasm || !this.keyframing?.isQuick) return null;
+    const headline = () => identityOf(wasm.engine.commentary().steps.at(-1));
+    const [before, stops] = [headline(), { atPhaseEnd: true, atFindings: true, atEvents: true }];
+    this.keep();
+    let position;
+    try {
+      do position = this.playback.advance({ to: 'time', at: latestNs }, stops, null);
+      while (position.stop === 'event' && headline() === before);
+    } catch (error) {
+      // The run itself will report a refused command.
+      if (error instanceof WebAssembly.RuntimeError) throw error;
+    }
+    this.#restore(BEFORE_NEXT_RUN);
+    this.dropKept();
+    return position?.timeNs ?? null;
   }
 
   /** Reads the position after a call that may have changed it. */
@@ -139,7 +188,7 @@ export class Run {
       if (!(error instanceof WebAssembly.RuntimeError)) this.recording = before;
       throw error;
     }
-    this.isChanged = true;
+    [this.isChanged, this.reading.waitingSinceNs] = [true, null];
     this.refresh();
     this.cachedView = null;
     this.lastCommandMs = performance.now();

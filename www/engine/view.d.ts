@@ -21,6 +21,8 @@ export declare class Engine {
   submit(command: Command): null;
   /** Runs a script, starting at the current moment. */
   runScript(text: string): null;
+  /** The line for which `runScript`, or else `restart`, refuses a script; `null` if no line is to blame. */
+  lineOfMistake(text: string, fromStart: boolean): number | null;
   /** Advances to a target ahead on this branch. Stops early after `sliceMs` of wall time or at one of the `stops`. */
   advance(target: SeekTarget, stops: StopConditions, sliceMs: number | null): Position;
   /** The current position of the run. */
@@ -92,8 +94,8 @@ export declare class Engine {
   /** The listed events of the whole current branch, including those after this moment. */
   marks(): Array<MarkedEvent>;
   /** The results of `view` and `commentary`, for the cost of one view. */
-  narratedView(logs: boolean): [View, Commentary];
-  /** The sentences so far, and the picture of the last one's subject. */
+  narratedView(logs: boolean, reading: Reading | null): [View, Commentary];
+  /** The sentences so far, and what the stage shows of the last one's subject. */
   commentary(): Commentary;
   /** The messages between nodes from one time to another. */
   messageDiagram(fromNs: number, toNs: number): MessageDiagram;
@@ -187,64 +189,6 @@ export type AvailabilityChange = {
   /** If the keys are writable again: how long they were unavailable. */
   outageNs: number | null, };
 
-export type Board = {
-  /** The nodes, by id. */
-  nodes: Array<BoardNode>,
-  /** The keys that are in no replica of any node. */
-  lostKeys: Array<number>,
-  /** The client's latest requests, each with its result. */
-  requests: Array<BoardItem>,
-  /** The key and the value that the page offers for a request by hand. */
-  nextWrite: [number, number],
-  /** The client's routes, once the shard was split. */
-  routes: string,
-  /** The id and the content of each request, reply, entry and vote in flight. */
-  messages: Array<[number, string]>, };
-
-export type BoardItem = {
-  /** What it is. */
-  name: string,
-  /** Its value, state or result. */
-  cell: CloseUpCell,
-  /** A remark. */
-  note: string, };
-
-export type BoardNode = {
-  /** Its number. */
-  id: number,
-  /** Its faults, in words. */
-  faults: Array<string>,
-  /** Whether it has come back from a crash. */
-  hasRestarted: boolean,
-  /** The newest write or replica that it had only in memory when it crashed. */
-  lostInCrash: string | null,
-  /** Its part in earlier elections. */
-  remarks: Array<string>,
-  /** Its replicas that have keys. */
-  replicas: Array<BoardReplica>, };
-
-export type BoardReplica = {
-  /** The id of its shard. */
-  shard: number,
-  /** The replica's role. After a split, the shard's name comes first. */
-  title: string,
-  /** Its term or its epoch, and other facts that matter in this run. */
-  facts: Array<string>,
-  /** Each key of its range, and any other that it stores. */
-  keys: Array<BoardItem>,
-  /** Its last writes, splits and changes of voters. */
-  log: Array<BoardItem>, };
-
-export type Bracket = {
-  /** Such as `old voters`. */
-  name: string,
-  /** The nodes of the voters. */
-  nodes: Array<number>,
-  /** How many of them count so far. */
-  count: number,
-  /** The size of their majority. */
-  needed: number, };
-
 export type Branch = {
   /** Its id. */
   id: number,
@@ -298,8 +242,6 @@ export type CauseSearch = {
   state: string,
   /** The replays that are needed next; none if the search is over. */
   requests: Array<ChangedReplays>, };
-
-export type CellLook = "absent" | "plain" | "coming" | "present" | "done" | "bad";
 
 export type Challenge = {
   /** Its name in links. */
@@ -367,41 +309,13 @@ export type Client = {
   /** Operations whose outcome is unknown. */
   unknown: number, };
 
-export type CloseUp = {
-  /** What it shows, in a few words. */
-  title: string,
-  /** The shards that it is about; the others recede. Empty for all. */
-  shards: Array<number>,
-  /** The headings of the cells in `rows`, such as log indexes. */
-  columns: Array<string>,
-  /** Logs, a client's requests, or figures. */
-  rows: Array<CloseUpRow>,
-  /** Cells that stand below their nodes. */
-  tiles: Array<[number, CloseUpCell]>,
-  /** The quorums among the tiles. */
-  brackets: Array<Bracket>,
-  /** The id and the content of each message that carries the subject. */
-  messages: Array<[number, string]>, };
-
-export type CloseUpCell = {
-  /** Its content. */
-  text: string,
-  /** What it has replaced, which is struck out. */
-  former: string,
-  /** How it is drawn. */
-  look: CellLook,
-  /** The shard whose colour it has. */
-  shard: number | null,
-  /** How far it is filled, if it is a gauge. */
-  fillPermille: number | null, };
-
-export type CloseUpRow = {
-  /** Whose cells they are. */
-  name: string,
-  /** The cells, from left to right. */
-  cells: Array<CloseUpCell>,
-  /** A remark after them. */
-  note: string, };
+export type ClientHistory = {
+  /** Its latest requests, oldest first. */
+  requests: Array<RequestLine>,
+  /** Its routes, once a shard was split. */
+  routes: Array<string>,
+  /** The key and the value that the page offers for a request by hand. */
+  nextWrite: [number, number], };
 
 export type Command = { "type": "next_phase" } | { "type": "phase",
   /** The phase, from 1 to 4. */
@@ -559,6 +473,8 @@ export type Commentary = {
   steps: Array<StepCaption>,
   /** Whether the headline is a step that the view lacks. Otherwise it is the view's newest caption. */
   hasHeadline: boolean,
+  /** Whether the narrator decides which events matter. Under a script's own captions, all major ones do. */
+  isNarrated: boolean,
   /** Whether a command still lacks the step that says how it ended, or why it is stuck. */
   owesAnswer: boolean,
   /** The newest split entry that a leader has proposed. */
@@ -571,10 +487,12 @@ export type Commentary = {
   followsLesson: boolean,
   /** The label of the rule that is switched off, by a lesson or by a script. */
   ruleOff: string | null,
-  /** The picture of such a run, if it is small enough to show every value. */
-  board: Board | null,
+  /** The requests of a lesson or of commands, unless the run has a load. */
+  client: ClientHistory | null,
   /** The challenge that the run belongs to. */
-  challenge: Challenge | null, };
+  challenge: Challenge | null,
+  /** The nodes that count as upgraded, if that challenge asks for it. */
+  upgraded: Array<number>, };
 
 export type ComparedEvent = {
   /** When it happened in each run. */
@@ -660,6 +578,8 @@ export type DistinguishingEvent = {
 
 export type EntryKind = "data" | "membership" | "split" | "blank" | "freeze" | "absorb" | "fence" | "thaw";
 
+export type EntryState = "absent" | "open" | "committed" | "void" | "doomed";
+
 export type EventView = {
   /** Its sequence number. */
   seq: number,
@@ -731,6 +651,20 @@ export type Fault = { "kind": "crash",
   node: number, } | { "kind": "noPlacement",
   /** The node. */
   node: number, } | { "kind": "placementDown" };
+
+export type Focus = {
+  /** The shards that it is about; the others fold. Empty for all. */
+  shards: Array<number>,
+  /** The log that is open. */
+  log: LogRows | null,
+  /** The quorums of that log's subject, or else of its replicas. */
+  quorums: Array<Quorum>,
+  /** At most one for each replica. */
+  remarks: Array<Remark>,
+  /** The id and the content of each message that matters, the most important first. */
+  labels: Array<[number, string]>,
+  /** A client whose route was refused, and its new routes. */
+  rerouted: [number, Array<string>] | null, };
 
 export type ForeignSetting = {
   /** The system. */
@@ -894,6 +828,24 @@ export type LogEntry = {
   /** Its content, as the application prints it; empty if the page does not show it. */
   text?: string, };
 
+export type LogRows = {
+  /** The shard's id. */
+  shard: number,
+  /** The most important first. The page shows as many as fit, in the order of the log. */
+  indexes: Array<number>,
+  /** The index that the sentence is about. */
+  subject: number | null,
+  /** What the replicas have at these indexes. */
+  entries: Array<RowEntry>, };
+
+export type LostMessage = { id: number, shard: number | null, from: Message['from'], to: Message['to'],
+  /** Whether it has reached its node, which was down. */
+  hasArrived: boolean,
+  /** Whether its sender repeats it all the time. */
+  isRoutine: boolean,
+  /** What it was; empty for a reply. */
+  label: string, };
+
 export type MarkedEvent = {
   /** What it means for the timeline, if its name does not say that. */
   milestone: Milestone | null,
@@ -936,9 +888,9 @@ export type Message = {
   /** The shard that it is about; `None` for messages of placement. */
   shard: number | null,
   /** The sender: `n1`, `c1` or `placement`. */
-  from: string,
+  from: `n${number}` | `c${number}` | 'placement',
   /** The receiver: `n1`, `c1` or `placement`. */
-  to: string,
+  to: `n${number}` | `c${number}` | 'placement',
   /** When it was sent. */
   sentNs: number,
   /** When it will arrive; `None` while it is held. */
@@ -1129,8 +1081,10 @@ export type Outcome = {
 export type PartitionSide = {
   /** Its nodes, by id. */
   nodes: Array<number>,
-  /** The shards for which its running nodes are a majority, in the newest applied membership. */
-  majorityOf: Array<number>, };
+  /** The shards for which its running nodes are a majority, by their own newest membership. */
+  majorityOf: Array<number>,
+  /** If there is only one shard: how many of how many voters it has. A joint configuration has two such counts. */
+  counts: Array<[number, number]>, };
 
 export type PendingRequest = {
   /** The client's id. */
@@ -1233,6 +1187,16 @@ export type Question = { "kind": "outage",
   /** The shortest outage that counts. */
   leastNs: number, } | { "kind": "unrecovered" } | { "kind": "violation" } | { "kind": "faultError" };
 
+export type Quorum = {
+  /** The nodes of the voters. */
+  nodes: Array<number>,
+  /** Those that count so far. */
+  counted: Array<number>,
+  /** The size of their majority. */
+  needed: number,
+  /** What the counted voters have done, such as `have stored it`. */
+  claim: string, };
+
 export type RangeComparison = {
   /** First key. */
   first: number,
@@ -1240,6 +1204,20 @@ export type RangeComparison = {
   last: number,
   /** The total duration of its outages in each run. */
   unwritableNs: [number, number], };
+
+export type Reading = {
+  /** Since when the cluster has only been serving while the page waits for a click. That time ages no sentence. */
+  waitingSinceNs: number | null,
+  /** The last test of a challenge. */
+  test: TestResult | null, };
+
+export type Remark = {
+  /** The replica's id. */
+  replica: number,
+  /** The fact. */
+  words: Array<string>,
+  /** Whether something is broken. */
+  isBad: boolean, };
 
 export type ReplayComparison = {
   /** The replays without the change. */
@@ -1376,6 +1354,8 @@ export type ReplicaKeys = {
   replica: number,
   /** Its data. */
   block: KeyBlock,
+  /** In a small key space, each key that it stores, with its value. That includes keys outside its range. */
+  values: Array<[number, string]>,
   /** The keys that it has just changed. */
   written: Array<number>,
   /** Whether it has just applied a split. */
@@ -1397,6 +1377,18 @@ export type ReportSection = {
   /** A script or the source of a test; empty without one. */
   code: string, };
 
+export type RequestLine = {
+  /** Such as `#2 write key 3 = 20`. */
+  name: string,
+  /** Such as `done` or `waiting`. */
+  result: string,
+  /** Who has answered, and how long that took. */
+  note: Array<string>,
+  /** Whether the result is wrong, or overdue. */
+  isBad: boolean,
+  /** Whether it had to wait for an election. */
+  isLate: boolean, };
+
 export type Role = "leader" | "follower" | "candidate" | "learner" | "uninitialized" | "asleep" | "tombstone";
 
 export type Route = {
@@ -1412,6 +1404,20 @@ export type Route = {
   leader: number | null,
   /** Whether the entry is out of date: the shard has a newer version or another leader. */
   stale: boolean, };
+
+export type RowEntry = {
+  /** The replica's id. */
+  replica: number,
+  /** Its index. */
+  index: number,
+  /** Its term; 0 if the replica's log does not have it. */
+  term: number,
+  /** Its content. */
+  words: Array<string>,
+  /** What has happened to it, if that is unusual. */
+  note: string,
+  /** How it is drawn. */
+  state: EntryState, };
 
 export type Rule = {
   /** The words on its switch. */
@@ -1468,6 +1474,8 @@ export type Scenario = {
 export type SceneDetails = {
   /** The number of consecutive keys that one cell stands for. */
   keysPerCell: number,
+  /** Whether there are so few keys that cells show their values. */
+  showsValues: boolean,
   /** The keys of each replica that is neither asleep nor down. Empty if there are too many shards to draw them. */
   replicas: Array<ReplicaKeys>,
   /** The keys of each snapshot in flight. Empty if there are too many shards to draw them. */
@@ -1476,6 +1484,12 @@ export type SceneDetails = {
   unabsorbed: Array<Replica>,
   /** The groups of nodes between which all links are cut; empty without a partition. */
   sides: Array<PartitionSide>,
+  /** The messages that were lost a moment ago. */
+  lost: Array<LostMessage>,
+  /** The ids of the messages that are held or delayed. */
+  delayed: Array<number>,
+  /** The requests that have succeeded, of all clients, and the time of the last one. */
+  served: [number, number] | null,
   /** The nodes that are far from all others. */
   farNodes: Array<number>,
   /** The extra time that a message takes to or from there. */
@@ -1653,15 +1667,19 @@ export type Statement = { "kind": "allDown" } | { "kind": "notWritable",
 
 export type StepCaption = {
   /** The kind of step; empty for the engine's statements and a script's own captions. */
-  topic: string,
+  topic: Topic,
+  /** The item in OpenRaft's documentation that its call belongs to. */
+  callItem: string,
+  /** Whether it belongs in the list of sentences. */
+  isListed: boolean,
   /** The shard that it is about. */
   shard: number | null,
   /** The nodes that it is about; empty for all. */
   nodes: Array<number>,
   /** When its picture is clearest, such as while its message travels; `None` until that is known. */
   holdsNs: number | null,
-  /** The picture of its subject now. Only the headline has one, and the other steps of its instant. */
-  closeUp: CloseUp | null,
+  /** What the stage shows of its subject now. Only the headline has this, and the other steps of its instant. */
+  focus: Focus | null,
   /** The name and the question of the lesson that explains it. */
   why: [string, string] | null,
   /** Stable name, for links. */
@@ -1703,11 +1721,19 @@ export type TestAssertions = {
   /** The digest is unchanged. This holds only for the build that made the recording. */
   sameDigest: boolean, };
 
+export type TestResult = {
+  /** `None` while it runs. */
+  hasPassed: boolean | null,
+  /** The text of its last check. */
+  text: string, digest: string, timeNs: number, };
+
 export type Timeline = {
   /** The major events. */
   marks: Array<EventView>,
   /** The changes in the availability of keys. */
   changes: Array<AvailabilityChange>, };
+
+export type Topic = "" | "add-learner" | "answer" | "applied" | "apply-split" | "balancing" | "benefit" | "campaign" | "caught-up" | "child-leads" | "clocks" | "commit" | "compacted" | "confirming" | "copied" | "crash" | "destroy" | "diverged" | "drain" | "dropped" | "ending" | "goal" | "half-lost" | "healed" | "hot" | "is-hot" | "isolated" | "joint" | "late" | "leader" | "leads" | "learner-given-up" | "leave-joint" | "lesson" | "load" | "logged" | "majority" | "merge-absorb" | "merge-cancelled" | "merge-confirm" | "merge-decide" | "merge-freeze" | "merge-propose" | "merge-start" | "merged" | "move-requested" | "moved" | "not-carried-out" | "not-resent" | "not-won" | "overwritten" | "own-learners" | "own-split" | "pre-vote" | "promote" | "propose-split" | "refused" | "remove" | "replacing" | "request" | "resent" | "restart" | "room" | "script-waits" | "silence" | "slept" | "snapshot" | "split" | "split-lost" | "split-requested" | "stale-read" | "stale-route" | "start" | "stuck" | "transfer" | "transfer-failed" | "transfer-requested" | "two-shards" | "verdict" | "vote" | "woke" | "won" | "won-back" | "written";
 
 export type Traffic = {
   /** The kind. */

@@ -1,11 +1,12 @@
 // The keys that each replica holds. Keys that pass from one replica to another on the same node slide there, which
 // shows a split, a merge, and a step back through either. Part of the scene.
 
-import { createSvg, Keyed, moveTo, setAttribute, setPosition, setText } from '../dom.js';
+import { createSvg, Keyed, moveTo, renderSvg, setAttribute } from '../dom.js';
 import { hue, nodeName } from '../format.js';
 import { shardName } from '../selection.js';
+import { svg } from '../vendor/lit-html.js';
 import { Cells, cellsOf, outlineOf, pathOfCells } from './cells.js';
-import { GLYPHS } from './entries.js';
+import { fitting } from './measure.js';
 import { cornerOf } from './places.js';
 import { cellFinder } from './rows.js';
 
@@ -113,7 +114,7 @@ function handovers(these, those) {
 function overlay(part, whole) {
   const [own, there] = [cornerOf(part, part.first), cornerOf(whole, part.first)];
   const scale = whole.w / part.w;
-  return `translate(${whole.x + there.x - own.x * scale}px, ${whole.y + there.y}px) scaleX(${scale})`;
+  return `translate(${whole.x + there.x - own.x * scale}px, ${whole.y + there.y}px) scale(${scale}, ${whole.h / part.h})`;
 }
 
 class Block {
@@ -122,9 +123,9 @@ class Block {
     this.cells = new Cells();
     this.written = createSvg('path', { class: 'written' });
     this.seam = createSvg('path', { class: 'seam' });
-    this.scissors = createSvg('text', { class: 'seam-mark' });
-    const { outline, cells, written, seam, scissors } = this;
-    this.element = createSvg('g', {}, outline, cells.element, written, seam, scissors);
+    this.values = createSvg('g');
+    const { outline, cells, written, seam, values } = this;
+    this.element = createSvg('g', {}, outline, cells.element, written, seam, values);
     this.drawn = '';
   }
 
@@ -139,11 +140,24 @@ class Block {
     setAttribute(this.written, 'd', keys ? pathOfCells(grid, keys.written.map(cellOf)) : '');
     const digits = keys?.block.cells ?? '';
     const isDown = view.nodes[node - 1]?.status === 'down';
-    const drawn = [node, shard, range, isDown, digits, keys?.hasSplit, Object.values(grid)].join();
+    const drawn = [
+      node,
+      shard,
+      range,
+      isDown,
+      digits,
+      keys?.values,
+      keys?.hasSplit,
+      Object.values(grid),
+    ].join();
     if (drawn === this.drawn) return;
     this.drawn = drawn;
     const state = !range ? 'without-keys' : isDown ? 'on-disk' : '';
-    setAttribute(element, 'class', `block ${hue(shard)} ${state}`);
+    setAttribute(
+      element,
+      'class',
+      `block ${hue(shard)} ${state} ${grid.nameH === undefined ? '' : 'with-values'}`,
+    );
     const [first = '', last = ''] = range ?? [];
     const data = {
       testid: 'keys',
@@ -159,6 +173,7 @@ class Block {
     // A deleted replica keeps its last cells, so that they can fade.
     if (range) this.cells.draw(grid, digits);
     this.#drawSeam(grid, keys?.hasSplit ?? false);
+    renderSvg(range ? drawValues(grid, keys?.values ?? [], view.keySpace.first) : [], this.values);
   }
 
   /**
@@ -171,9 +186,27 @@ class Block {
     const [end, below, width] = [x + grid.w, y + grid.h + 1, grid.columns * grid.w];
     const isOneLine = y === 0;
     const rightY = (grid.last - grid.origin + 1) % grid.columns === 0 ? below : y + 1;
-    const d = isOneLine ? `M${end} -2V${below + 4}` : `M-7 ${below}H${end}V${rightY}H${width}`;
+    const d = isOneLine ? `M${end} -2V${below}` : `M-2 ${below}H${end}V${rightY}H${width}`;
     setAttribute(this.seam, 'd', isShown ? d : '');
-    setText(this.scissors, isShown ? GLYPHS.split : '');
-    setPosition(this.scissors, isOneLine ? end : width + 5, isOneLine ? below + 7 : rightY);
   }
+}
+
+/**
+ * The names and values of a few keys. A value outside the replica's range is a mistake.
+ * @param {Grid} grid
+ * @param {ReplicaKeys['values']} values
+ * @param {number} firstKey of all
+ */
+function drawValues(grid, values, firstKey) {
+  const { nameH, w, h } = grid;
+  const size = Math.min(15, h * 0.66);
+  return cellsOf({ first: 0, last: nameH === undefined ? -1 : grid.columns - 1 }).map((cell) => {
+    const [key, x] = [firstKey + cell, (cell + 0.5) * w - 1.5];
+    const value = values.find(([own]) => own === key)?.[1] ?? '';
+    const isStray = cell < grid.first || cell > grid.last;
+    if (isStray && !value) return [];
+    return svg`${isStray ? svg`<path class="stray" d=${pathOfCells(grid, [cell])}></path>` : []}
+      <text class="key" x=${x} y="-3">${nameH ? fitting([`key ${key}`, `${key}`], w - 2, 10) : ''}</text>
+      <text class="value" x=${x} y=${h / 2 + size * 0.36 - 1.5} .style=${`font-size: ${size}px`}>${fitting([value], w - 4, size, true)}</text>`;
+  });
 }

@@ -1,27 +1,17 @@
-// The nodes. The head of each card has the node's name, its switch and its faults, and the foot has its load. Curves between the heads are links with a fault. Heads and
-// links stay visible when the scene scrolls. Part of the scene.
+// The nodes. The head of each card has the node's name, its switch and its fault, and the foot has its load. Lines
+// between the heads are links with a fault. Heads and links stay visible when the scene scrolls. Part of the scene.
 
 import { renderSvg } from '../dom.js';
 import { count, hue, offset, span } from '../format.js';
 import { shardName } from '../selection.js';
 import { nothing, svg } from '../vendor/lit-html.js';
-import { fits } from './queues.js';
+import { fitting, widthOf } from './measure.js';
 
-/** @import { Node, SceneDetails, Selection, View } from '../types.d.ts' */
-/** @import { Box, Geometry } from './geometry.js' */
+/** @import { Node, PartitionSide, State, View } from '../types.d.ts' */
+/** @import { Geometry } from './geometry.js' */
 
 /** The labels of nodes that run but do not serve. The first one that applies is shown. */
 const SERVICE_STATES = /** @type {const} */ (['halted', 'starting', 'drained', 'draining']);
-
-/** The minimum room above the first replica for the line about sleeping replicas. */
-const ASLEEP_HEIGHT = 20;
-/** The offset of a node's fault label, beside its name. A label that does not fit there goes below. */
-const BESIDE_NAME = 40;
-/** The average character width of that label. */
-const LETTER_WIDTH = 6.5;
-const SWITCH_WIDTH = 36;
-/** The width of a node's gauge on a phone. */
-const GAUGE_WIDTH = 36;
 
 /**
  * The most important fault of a node in a few words; '' for none.
@@ -49,7 +39,7 @@ export function faultsOf(node) {
   return faults.filter(([isOn]) => isOn).map(([, text]) => text);
 }
 
-/** @typedef {{ mark: string, text: string, isBroken: boolean }} LinkFault a short mark, which begins with a sign, and a sentence */
+/** @typedef {{ mark: string, text: string, isBroken: boolean }} LinkFault a short mark, and a sentence */
 
 /**
  * The faults of the link from one node to another.
@@ -83,6 +73,25 @@ export function linkFaults(view, from, to) {
   });
 }
 
+/**
+ * The links with a fault, from node to node. A wall replaces those between two sides.
+ * @param {View} view
+ * @param {PartitionSide[]} sides
+ * @returns {[from: number, to: number][]}
+ */
+export function drawnLinks({ nodes, links }, sides) {
+  const isIsolated = (/** @type {number} */ id) => nodes[id - 1]?.isolated;
+  const sideOf = (/** @type {number} */ id) => sides.find((side) => side.nodes.includes(id));
+  const drawn = links.filter(
+    ({ from, to }) => !isIsolated(from) && !isIsolated(to) && sideOf(from) === sideOf(to),
+  );
+  return [
+    ...new Map(
+      drawn.map(({ from, to }) => [`${from}-${to}`, /** @type {[number, number]} */ ([from, to])]),
+    ).values(),
+  ];
+}
+
 export class Cards {
   /**
    * @param {SVGGElement} root
@@ -98,11 +107,9 @@ export class Cards {
   /**
    * @param {View} view
    * @param {Geometry} geometry
-   * @param {Selection} selection
-   * @param {boolean} isDetailed whether everything is shown
-   * @param {SceneDetails | null} details
+   * @param {State} state
    */
-  update(view, geometry, selection, isDetailed, details) {
+  update(view, geometry, { selection, isDetailed, sceneDetails: details, commentary }) {
     const { sides = [], busyMs = [] } = details ?? {};
     const holders = view.replicas.filter((r) => r.role !== 'tombstone').map((r) => r.node);
     const isEmpty = (/** @type {Node} */ { id, sleepingReplicas }) =>
@@ -124,31 +131,40 @@ export class Cards {
       // Where keys are drawn, an empty card needs no words.
       const isUnused = !geometry.size.keyed && isEmpty(node) && !hasTombstone && !faultOf(node);
       const service = SERVICE_STATES.find((state) => details?.[state].includes(id)) ?? '';
-      const trouble = faultsOf(node)[0] ?? service;
-      return { node, trouble, look: look.filter(Boolean).join(' '), isSelected, isUnused };
+      const upgraded = commentary?.upgraded.includes(id) ? 'upgraded' : '';
+      const clock =
+        isDetailed && geometry.roomy && node.clockOffsetNs !== 0 ? offset(node.clockOffsetNs) : '';
+      const label = faultsOf(node)[0] ?? (service || upgraded || clock);
+      const room =
+        geometry.power(id - 1).x - geometry.card(id - 1).x - besideName(node, geometry) - 18;
+      const inHead = fitting([label], room, 11, true);
+      const isTrouble = label !== upgraded && label !== clock;
+      // A label that finds no room beside the name stands in the foot.
+      const inFoot = inHead || label === clock ? '' : label;
+      return {
+        node,
+        label,
+        isTrouble,
+        inHead,
+        inFoot,
+        look: look.filter(Boolean).join(' '),
+        isSelected,
+        isUnused,
+      };
     });
     renderSvg(
-      cards.map(({ node, look, isUnused }) => [
-        drawCard(node, geometry, look, isUnused),
-        drawGauge(node, busyMs[node.id - 1], view, geometry),
-      ]),
+      cards.map((card) =>
+        drawCard(card, drawGauge(card, busyMs[card.node.id - 1], view, geometry), geometry),
+      ),
       this.root,
     );
     renderSvg(
-      cards.map((card) => drawHead(card, geometry, isDetailed)),
+      cards.map((card) => drawHead(card, geometry)),
       this.headRoot,
     );
-    const isIsolated = (/** @type {number} */ id) =>
-      view.nodes.some((node) => node.id === id && node.isolated);
-    // A wall replaces the links between two sides.
-    const sideOf = (/** @type {number} */ id) => sides.find(({ nodes }) => nodes.includes(id));
-    const pairs = new Set(view.links.map(({ from, to }) => `${from}-${to}`));
-    const links = [...pairs].map((pair) => pair.split('-').map(Number));
     renderSvg(
-      links.map(([from = 0, to = 0]) =>
-        isIsolated(from) || isIsolated(to) || sideOf(from) !== sideOf(to)
-          ? nothing
-          : drawLink(from, to, linkFaults(view, from, to), geometry),
+      drawnLinks(view, sides).map(([from, to]) =>
+        drawLink(from, to, linkFaults(view, from, to), geometry),
       ),
       this.linkRoot,
     );
@@ -156,72 +172,81 @@ export class Cards {
 }
 
 /**
- * @param {Node} node
- * @param {Geometry} geometry
- * @param {string} look
- * @param {boolean} isUnused
+ * @typedef {{
+ *   node: Node, label: string, isTrouble: boolean, inHead: string, inFoot: string, look: string, isSelected: boolean,
+ *   isUnused: boolean,
+ * }} Card
  */
-function drawCard({ id, sleepingReplicas }, geometry, look, isUnused) {
-  const { turned, headH, lane, rows, chipH } = geometry;
+
+/** @type {(node: Node, geometry: Geometry) => number} */
+const besideName = ({ name }, geometry) =>
+  nameStart(geometry) + widthOf(name, geometry.font.title + 2, true) + 6;
+/** @param {Geometry} geometry */
+const nameStart = ({ roomy, isStacked }) => (roomy ? 14 : isStacked ? 5 : 8);
+
+/**
+ * @param {Card} card
+ * @param {unknown} gauge
+ * @param {Geometry} geometry
+ */
+function drawCard(
+  { node: { id, sleepingReplicas }, look, isUnused, inFoot, isTrouble },
+  gauge,
+  geometry,
+) {
   const { x, y, w, h } = geometry.card(id - 1);
-  const chip = geometry.chip(id - 1, rows - 1);
-  const [textX, textY] = turned ? [chip.x + 4, y + h / 2] : [x + w / 2, chip.y + chipH / 2];
-  const hasSleeping = sleepingReplicas > 0 && !turned && lane > ASLEEP_HEIGHT;
+  const { small } = geometry.font;
+  const asleep = count(sleepingReplicas);
+  const sleeping =
+    sleepingReplicas > 0 && !geometry.pinsNodes
+      ? [`${asleep} replicas asleep`, `${asleep} asleep`]
+      : [];
+  const foot = geometry.pinsNodes
+    ? ''
+    : fitting(inFoot ? [inFoot] : sleeping, w - 2, small, Boolean(inFoot));
   return svg`<g class=${look}>
-    <rect class="back" rx="10" x=${x} y=${y} width=${w} height=${h}></rect>
+    <rect class="back" rx=${geometry.isStacked ? 6 : 10} x=${x} y=${y} width=${w} height=${h}></rect>
     <rect class="veil" rx="10" x=${x} y=${y} width=${w} height=${h}></rect>
-    <text class="soft" x=${textX} y=${textY + 4} text-anchor=${turned ? 'start' : 'middle'}>${isUnused ? 'holds no data' : ''}</text>
-    <text class="soft" x=${x + 14} y=${y + headH + 12}>${hasSleeping ? `${count(sleepingReplicas)} replicas asleep` : ''}</text>
+    <text class="small" x=${x + w / 2} y=${y + h / 2} text-anchor="middle">${isUnused ? fitting(['holds no data', 'no data'], w, small) : ''}</text>
+    <text class="small ${inFoot && isTrouble ? 'bad' : ''}" x=${x + w / 2} y=${y + h - 4} text-anchor="middle">${foot}</text>
+    ${foot ? nothing : gauge}
   </g>`;
 }
 
 /**
- * How much of the last second a node has spent on leading and on following. An idle node has no gauge.
- * @param {Node} node
+ * How much of the last second a node has spent on clients and on following. An idle node has no gauge.
+ * @param {Card} card
  * @param {[number, number] | undefined} busyMs
  * @param {View} view
  * @param {Geometry} geometry
  */
-function drawGauge({ id, status }, busyMs, { shards }, geometry) {
-  const { gaugeH, turned, chipW } = geometry;
-  const [leading = 0, following = 0] = (busyMs ?? []).map((ms) => Math.round(ms / 50) * 5);
-  if (gaugeH === 0 || status === 'down' || leading + following === 0) return nothing;
-  const card = geometry.card(id - 1);
-  const { x } = geometry.chip(id - 1, 0);
-  const [y, w] = [card.y + card.h - (turned ? 8.5 : 9), turned ? GAUGE_WIDTH : chipW];
+function drawGauge({ node: { id, status } }, busyMs, { shards }, geometry) {
+  const { footH, chipW: w, font } = geometry;
+  const [serving = 0, copying = 0] = (busyMs ?? []).map((ms) => Math.round(ms / 50) * 5);
+  if (geometry.pinsNodes || status === 'down' || serving + copying === 0) return nothing;
+  const [card, { x }] = [geometry.card(id - 1), geometry.chip(id - 1, 0)];
+  const y = card.y + card.h - (footH > 22 ? 9 : 7);
+  const following = Math.min(copying, 100 - serving);
+  const busy = `${serving + following}% busy`;
   // A node that leads nothing can still redirect clients, or serve their reads.
-  const own = shards.some(({ leader }) => leader === id) ? 'leading' : 'clients';
-  const shares = Object.entries({ [own]: leading, following: Math.min(following, 100 - leading) });
-  const used = shares.filter(([, percent]) => percent > 0);
-  const long = used.map(([work, percent]) => `${work} ${percent}%`).join(', ');
-  const text = turned || fits(long, w + 8) ? long : used.map(([work]) => work).join(', ');
-  const hasText = turned || fits(text, w + 8);
-  const [textX, textY] = turned ? [x + w + 6, y + 5.5] : [x, y - 4];
+  const own = shards.some(({ leader }) => leader === id) ? 'as leader' : 'with clients';
+  const why = following === 0 ? own : serving === 0 ? 'as follower' : '';
   return svg`<g class="load">
     <rect class="idle" x=${x} y=${y} width=${w} height="4"></rect>
-    ${shares.map(([, percent], i) => svg`<rect class=${i === 0 ? 'leading' : 'following'} x=${x + (i * leading * w) / 100} y=${y} width=${(percent * w) / 100} height="4"></rect>`)}
-    <text class="note" x=${textX} y=${textY}>${hasText ? text : ''}</text>
+    <rect class="leading" x=${x} y=${y} width=${(serving * w) / 100} height="4"></rect>
+    <rect class="following" x=${x + (serving * w) / 100} y=${y} width=${(following * w) / 100} height="4"></rect>
+    <text class="small" x=${x} y=${y - 3}>${footH < 19 ? '' : fitting([`${busy} ${why}`, busy], w, font.small)}</text>
   </g>`;
 }
 
 /**
- * @param {{ node: Node, trouble: string, look: string, isSelected: boolean }} card
+ * @param {Card} card
  * @param {Geometry} geometry
- * @param {boolean} isDetailed whether everything is shown
  */
-function drawHead({ node, trouble, look, isSelected }, geometry, isDetailed) {
-  const { id, name, status, clockOffsetNs } = node;
-  const { turned, roomy, lane } = geometry;
-  const { x, y, w, h } = geometry.head(id - 1);
-  const power = geometry.power(id - 1);
-  const clock = isDetailed && roomy && clockOffsetNs !== 0 ? offset(clockOffsetNs) : '';
-  const room = power.x - SWITCH_WIDTH / 2 - x - BESIDE_NAME;
-  const isBelow = turned || trouble.length * LETTER_WIDTH > room;
-  // If the label does not fit below either, only the card and its switch show the fault.
-  const hasRoom = turned || !isBelow || lane > ASLEEP_HEIGHT;
-  // On a phone, replicas scroll behind the switch, so it covers the whole row.
-  const tall = turned ? h - 2 : 28;
-  const middle = h / 2 - (turned && trouble ? 6 : 0);
+function drawHead({ node, label, isTrouble, inHead, look, isSelected }, geometry) {
+  const { id, name, status } = node;
+  const { headH, isStacked } = geometry;
+  const [{ x, y, w }, power] = [geometry.card(id - 1), geometry.power(id - 1)];
   // The position is a style, so that its change can be animated.
   return svg`<g class=${look}>
     <g
@@ -229,13 +254,13 @@ function drawHead({ node, trouble, look, isSelected }, geometry, isDetailed) {
       role="button"
       tabindex="-1"
       data-pick="node:${id}"
-      aria-label=${`node ${name} ${trouble || clock}${trouble ? '' : ', up'}`.replace(' ,', ',')}
+      aria-label=${`node ${name} ${label}${isTrouble ? '' : ', up'}`.replace(' ,', ',')}
       aria-pressed=${isSelected}
       .style=${`transform: translate(${x}px, ${y}px)`}
     >
-      <rect class="tap" rx="9" width=${w} height=${h}></rect>
-      <text class="name" x=${turned ? 12 : 14} y=${middle + 5}>${name}</text>
-      <text class="clock" x=${isBelow ? (turned ? 5 : 14) : BESIDE_NAME} y=${middle + (turned ? 16 : isBelow ? 19 : 4.5)}>${hasRoom ? trouble || clock : ''}</text>
+      <rect class="tap" rx="9" width=${isStacked ? w - 28 : w} height=${headH}></rect>
+      <text class="name" x=${nameStart(geometry)} y=${headH / 2 + 5}>${name}</text>
+      <text class="clock ${isTrouble ? 'bad' : ''}" x=${besideName(node, geometry)} y=${headH / 2 + 4.5}>${inHead}</text>
     </g>
     <g
       class="power"
@@ -245,40 +270,34 @@ function drawHead({ node, trouble, look, isSelected }, geometry, isDetailed) {
       aria-label="${status === 'down' ? 'Restart' : 'Crash'} ${name}"
       .style=${`transform: translate(${power.x}px, ${power.y}px)`}
     >
-      <rect class="tap" x="-25" y=${-tall / 2} width="52" height=${tall} rx="8"></rect>
-      <rect class="track" x="-15" y="-8" width="30" height="16" rx="8"></rect>
-      <circle class="thumb" r="5.5"></circle>
+      <rect class="tap" x=${isStacked ? -13 : -21} y="-13" width=${isStacked ? 29 : 42} height="26" rx="8"></rect>
+      <g transform=${isStacked ? 'scale(0.8)' : nothing}>
+        <rect class="track" x="-15" y="-8" width="30" height="16" rx="8"></rect>
+        <circle class="thumb" r="5.5"></circle>
+      </g>
     </g>
   </g>`;
 }
 
 /**
- * A curve between two heads. Longer curves are lower, and the two directions do not overlap.
+ * A line between two heads. Longer lines are lower, and the two directions do not overlap.
  * @param {number} from
  * @param {number} to
  * @param {LinkFault[]} faults
  * @param {Geometry} geometry
  */
 function drawLink(from, to, faults, geometry) {
-  const { turned } = geometry;
   const isBroken = faults.some((fault) => fault.isBroken);
-  const marks = faults.map(({ mark }) => (turned ? mark.charAt(0) : mark));
-  const heads = [geometry.head(from - 1), geometry.head(to - 1)];
-  const direction = from < to ? 1 : -1;
-  const distance = Math.abs(to - from) - 1;
-  const middle = (/** @type {Box} */ { x, y, w, h }) => (turned ? y + h / 2 : x + w / 2);
-  const [first, last] = /** @type {[Box, Box]} */ (heads);
-  const edge = turned ? first.x + first.w : first.y + first.h;
-  const depth = edge + (turned ? 5 + distance * 5 : 4 + distance * 6) + (from < to ? 0 : 3);
-  const [start, end] = [middle(first) + 8 * direction, middle(last) - 8 * direction];
-  const sign = end - direction * (11 + distance * 14);
-  const path = turned
-    ? `M${edge} ${start}H${depth}V${end}H${edge}m4-3l-4 3l4 3`
-    : `M${start} ${edge}V${depth}H${end}V${edge}m-3 4l3-4l3 4`;
-  const [x, y] = turned ? [depth, sign] : [sign, depth];
-  const anchor = turned ? 'middle' : from < to ? 'end' : 'start';
+  const [first, last] = [geometry.card(from - 1), geometry.card(to - 1)];
+  const direction = first.x < last.x ? 1 : -1;
+  const distance = Math.min(3, Math.abs(to - from) - 1);
+  const edge = first.y + geometry.headH - 3;
+  const depth = edge + 8 + distance + (direction > 0 ? 0 : 2);
+  const [start, end] = [first.x + first.w / 2 + 8 * direction, last.x + last.w / 2 - 8 * direction];
+  const marks = faults.map(({ mark }) => mark);
+  const text = fitting([marks.join(' '), marks[0] ?? '', '!'], geometry.colW - 12, 12, true);
   return svg`<g class="link ${isBroken ? 'cut' : ''}" data-pick="link:${from}-${to}">
-    <path d=${path}></path>
-    <text text-anchor=${anchor} x=${x} y=${y + 4}>${marks.join(' ')}</text>
+    <path d="M${start} ${edge}V${depth}H${end}V${edge}m-3 4l3-4l3 4"></path>
+    <text text-anchor=${direction > 0 ? 'end' : 'start'} x=${end - direction * (6 + distance * 12)} y=${depth + 4}>${text}</text>
   </g>`;
 }

@@ -41,7 +41,8 @@ export function cellsOf({ first, last }) {
  * @param {number[]} cells
  */
 export function pathOfCells(grid, cells) {
-  const gap = grid.w < GAP_FROM ? 0 : Math.min(1.4, grid.w / 5, grid.h / 5);
+  const gap =
+    grid.w < GAP_FROM ? 0 : Math.min(grid.nameH === undefined ? 1.4 : 3, grid.w / 5, grid.h / 5);
   const [w, h] = [grid.w, grid.h].map((side) => (side - gap).toFixed(2));
   const rectangle = (/** @type {number} */ cell) => {
     const { x, y } = cornerOf(grid, cell);

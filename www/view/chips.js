@@ -1,16 +1,28 @@
-// The replicas. Each is a chip in the column of its node and the row of its shard. Shape and letter show its role, the rim shows the time left
-// until an election, and the fill shows how far a learner has caught up. Part of the scene.
+// The replicas. Each is a chip in the column of its node and the row of its shard. Its disc shows its role: a crown, a
+// ring with the time left until an election, or a fill for how far a learner has caught up. Part of the scene.
 
-import { createSvg, Keyed, moveTo, setAttribute, setBox, setName, setText } from '../dom.js';
+import {
+  createSvg,
+  Keyed,
+  moveTo,
+  setAttribute,
+  setBox,
+  setName,
+  setPosition,
+  setText,
+} from '../dom.js';
 import { hue, keyRange, plural, roleWord } from '../format.js';
-import { shardName } from '../selection.js';
+import { shardLetter, shardName } from '../selection.js';
+import { TIMING_OUT_PERMILLE } from './headline.js';
+import { fitting, sizeToFit, widthOf } from './measure.js';
 import { hasKeys } from './scale.js';
 
-/** @import { Replica, Selection, View } from '../types.d.ts' */
+/** @import { Remark, Replica, Selection, View } from '../types.d.ts' */
 /** @import { Geometry } from './geometry.js' */
 /** @import { Place } from './places.js' */
 
 /** @typedef {'task' | 'numbers'} Detail what a chip shows below its role */
+/** @typedef {{ isChosen: boolean, detail: Detail, remark: Remark | undefined }} Look */
 
 /** @type {Record<Replica['role'], string>} */
 export const LETTERS = {
@@ -27,19 +39,10 @@ export const LETTERS = {
 export const CROWN = 'M-7.6 5.6 -9.2-4.6-4-1 0-7.4 4-1 9.2-4.6 7.6 5.6z';
 const HEXAGON = 'M0-1 .87-.5.87.5 0 1-.87.5-.87-.5z';
 
-/** The mean width of a letter in a chip's first line, which is bold, and in the others. */
-const [BOLD_WIDTH, LETTER_WIDTH] = [7.2, 5.9];
 /** With more shards, colour alone cannot tell them apart, so each chip names its shard. */
 const SHARDS_UNNAMED_MAX = 2;
-
-/** Narrower chips only have room for the role. */
-const ROLE_WIDTH = 114;
-/** The room for the rim around a disc. */
-const RIM_WIDTH = 7;
 /** Smaller changes of the rim are invisible. */
 const RIM_STEP_PERMILLE = 10;
-/** Once less of its election timeout is left, a follower shows it running. Regular heartbeats keep it above that. */
-const TIMING_OUT_PERMILLE = 800;
 
 export class Chips {
   /** @param {SVGGElement} root */
@@ -55,16 +58,17 @@ export class Chips {
    * @param {View} view
    * @param {Place[]} places
    * @param {Geometry} geometry
-   * @param {{ selection: Selection, isRowVisible: (row: number) => boolean, detail: Detail }} how
+   * @param {{ selection: Selection, isRowVisible: (row: number) => boolean, detail: Detail, remarks: Remark[] }} how
    */
-  update(view, places, geometry, { selection, isRowVisible, detail }) {
+  update(view, places, geometry, { selection, isRowVisible, detail, remarks }) {
     this.chips.update(places, (chip, place) => {
       const seen = isRowVisible(place.row);
       chip.show(seen);
       if (chip.fitted && !seen) return;
-      const chosen = selection.kind === 'replica' && selection.id === place.replica.id;
+      const isChosen = selection.kind === 'replica' && selection.id === place.replica.id;
       chip.element.toggleAttribute('data-receded', place.isReceded);
-      chip.draw(place, view, geometry, chosen, detail);
+      const remark = remarks.find(({ replica }) => replica === place.replica.id);
+      chip.draw(place, view, geometry, { isChosen, detail, remark });
     });
   }
 }
@@ -79,7 +83,7 @@ class Chip {
     this.level = createSvg('rect', { class: 'level', x: -1, y: -1, width: 2, height: 2 });
     this.shape = createSvg(
       'g',
-      {},
+      { class: 'shape' },
       this.body,
       this.hexagon,
       createSvg('g', { 'clip-path': 'url(#disc)' }, this.level),
@@ -89,9 +93,9 @@ class Chip {
     this.badge = createSvg(
       'g',
       { class: 'badge' },
+      this.shape,
       this.track,
       this.rim,
-      this.shape,
       this.crown,
       this.letter,
     );
@@ -121,112 +125,142 @@ class Chip {
    * @param {Place} place
    * @param {View} view
    * @param {Geometry} geometry
-   * @param {boolean} chosen
-   * @param {Detail} detail
+   * @param {Look} look
    */
-  draw({ replica, box }, view, geometry, chosen, detail) {
-    const { electionLeftPermille: left } = replica;
+  draw(place, view, geometry, look) {
+    const { replica, box, row } = place;
+    const { electionLeftPermille: left, role } = replica;
+    const { isChosen, detail, remark } = look;
     const silence = silenceOf(replica, view);
-    const hasRim = (detail === 'numbers' || silence !== '') && left !== null;
+    const hasRim = left !== null && (role !== 'leader' || detail === 'numbers');
     const rim = hasRim ? Math.round(left / RIM_STEP_PERMILLE) * RIM_STEP_PERMILLE : 0;
-    const drawn = [
-      box.x,
-      box.y,
-      box.h,
-      chosen,
-      detail,
-      rim,
-      silence,
-      factsOf(replica, view, detail),
-    ].join();
+    const isAhead =
+      geometry.size.logShard === replica.shard &&
+      votersOf(view, replica.shard).some(({ term }) => term < replica.term);
+    const facts = factsOf(replica, view, detail);
+    const drawn = [isAhead, isChosen, detail, rim, silence, remark?.words, facts].join();
     if (drawn === this.drawn && geometry === this.fitted) return;
     this.drawn = drawn;
     moveTo(this.element, box.x, box.y);
     setBox(this.wash, { ...box, x: 0, y: 0 });
-    const look = [
+    const classes = [
       'chip',
       hue(replica.shard),
-      replica.role,
-      geometry.disc < 12 && 'small',
-      chosen && 'chosen',
+      role,
+      hasRim && 'timed',
+      isChosen && 'chosen',
       silence && 'timing-out',
+      remark?.isBad && 'harmed',
+      isAhead && 'ahead',
     ];
-    setAttribute(this.element, 'class', look.filter(Boolean).join(' '));
-    if (this.fitted !== geometry) this.#fit(geometry);
-    this.#write(replica, view, geometry, detail);
+    setAttribute(this.element, 'class', classes.filter(Boolean).join(' '));
+    if (this.fitted !== geometry) this.#fit(geometry.disc(row));
+    this.fitted = geometry;
+    this.#write(place, view, geometry, look);
     setAttribute(this.rim, 'stroke-dasharray', `${rim} 1000`);
     this.level.style.transform = `translateY(${2 - 2 * ((replica.catchUpPermille ?? 0) / 1000)}px)`;
     // No command applies to a shard that was merged away.
     const isButton = shardOf(replica, view) !== undefined;
     setAttribute(this.element, 'role', isButton ? 'button' : 'img');
     setAttribute(this.element, 'data-pick', isButton ? `replica:${replica.id}` : null);
-    setAttribute(this.element, 'aria-pressed', isButton ? String(chosen) : null);
+    setAttribute(this.element, 'aria-pressed', isButton ? String(isChosen) : null);
   }
 
-  /** @param {Geometry} geometry */
-  #fit(geometry) {
-    this.fitted = geometry;
-    const { chipH, disc, inset } = geometry;
-    moveTo(this.badge, disc + inset, chipH / 2);
-    this.track.setAttribute('r', String(disc + 3.5));
-    this.rim.setAttribute('r', String(disc + 3.5));
-    this.shape.style.transform = `scale(${disc - 2})`;
-    this.crown.style.transform = `scale(${(disc / 21).toFixed(3)})`;
-    this.letter.setAttribute('y', String(Math.round(disc * 0.24)));
-    for (const line of this.lines) setAttribute(line, 'x', textStart(geometry));
+  /** @param {{ x: number, y: number, r: number }} disc */
+  #fit({ x, y, r }) {
+    moveTo(this.badge, x, y);
+    for (const ring of [this.track, this.rim]) ring.setAttribute('r', String(r * 0.86));
+    this.badge.style.setProperty('--r', String(r));
+    this.letter.setAttribute('y', String(r * 0.33));
   }
 
   /**
-   * @param {Replica} replica
+   * Writes the role, a tag such as the term, and a line about what the replica does.
+   * @param {Place} place
    * @param {View} view
    * @param {Geometry} geometry
-   * @param {Detail} detail
+   * @param {Look} look
    */
-  #write(replica, view, geometry, detail) {
-    const { roomy, chipH, chipW, turned } = geometry;
+  #write({ replica, row }, view, geometry, { detail, remark }) {
+    const { chipW, isStacked, font, size } = geometry;
+    const [{ chipH }, disc] = [geometry.row(row), geometry.disc(row)];
     const shard = shardName(view, replica.shard);
-    const x = textStart(geometry);
-    const fit = (/** @type {string[]} */ texts, letterWidth = LETTER_WIDTH) =>
-      texts.find((text) => text.length * letterWidth <= chipW - x) ?? texts.at(-1) ?? '';
-    const word = roomy ? roleWord(replica.role) : shortRole(replica.role);
-    const isUp = view.nodes.some(({ id, status }) => id === replica.node && status === 'up');
-    const isStarting = replica.role === 'asleep' && isUp;
-    const role = isRemoved(replica, view) ? 'removed' : isStarting ? 'starting' : word;
-    const term = roomy ? `term ${replica.term}` : `t${replica.term}`;
-    // In a single group, a replica's id is just its node's id.
-    const ids = hasKeys() ? [`r${replica.id}`] : [];
-    const id = [...ids, ...(replica.role === 'tombstone' ? [] : [term])].join(' · ');
-    const isNamed = view.shards.length > SHARDS_UNNAMED_MAX;
-    const room = chipH > 50 ? 3 : chipH > (turned ? 29 : 33) ? 2 : 1;
-    const lines = geometry.isBare ? 0 : turned || chipW > ROLE_WIDTH ? room : 1;
-    const task = fit(tasksOf(replica, view));
-    const index = progress(replica, view, roomy);
-    const numbers = lines === 2 && replica.range ? [fit([`${term} · ${index}`, id])] : [id, index];
-    const title = isNamed
-      ? fit([`${shard} ${role}`, lines === 1 ? shard : role], BOLD_WIDTH)
-      : role;
-    const facts = [
-      title,
-      isNamed && title === role ? shard : '',
-      ...(detail === 'numbers' ? numbers : [task]),
+    const roles = rolesOf(replica, view);
+    const isNamed = view.shards.length > (size.hasBar || !size.hasClient ? SHARDS_UNNAMED_MAX : 1);
+    const tags = tagsOf(replica, view, geometry, detail);
+    const isUrgent = replica.role === 'candidate' || silenceOf(replica, view) !== '';
+    const said = remark && (remark.isBad || !isUrgent) ? remark.words : null;
+    const tasks = detail === 'numbers' ? progress(replica, view) : (said ?? tasksOf(replica, view));
+    const [x, end] = [disc.x + disc.r + (geometry.roomy ? 7 : 3), chipW - (geometry.roomy ? 6 : 2)];
+    const hasLines = chipH >= (isStacked ? 32 : 30);
+    const titleX = isStacked && hasLines ? 3 : x;
+    const names = [shard, shardLetter(replica.shard)];
+    const titles = isNamed
+      ? [...roles.map((it) => `${shard} ${it}`), ...(isStacked && hasLines ? roles : names)]
+      : roles;
+    const title = fitting(titles, end - titleX, font.title, true) || (titles.at(-1) ?? '');
+    this.element.style.setProperty('--title', `${sizeToFit(title, end - titleX, font.title)}px`);
+    const tagX = isStacked && hasLines ? x : titleX + widthOf(title, font.title, true) + 6;
+    const hasTask = chipH >= (isStacked ? 43 : 30);
+    // A tag that finds no room beside the role replaces the usual task, before it is abbreviated.
+    const isUsual = hasTask && !said && !isUrgent && detail !== 'numbers';
+    const beside =
+      isStacked && hasLines && isNamed ? names : tags.slice(0, isUsual ? 1 : undefined);
+    const tag = fitting(beside, end - tagX, font.small);
+    const below = isUsual && !tag ? [...tags, ...tasks] : tasks;
+    const task = hasTask ? fitting(below, end - titleX, font.small, remark?.isBad) : '';
+    const titleY = isStacked && hasLines ? 29 : chipH / 2 + (task ? -2 : 4);
+    /** @type {[text: string, x: number, y: number][]} */
+    const lines = [
+      [title, titleX, titleY],
+      [task, titleX, titleY + (isStacked ? 12 : 14)],
+      [tag, end, isStacked && hasLines ? 14.5 : titleY],
     ];
-    const texts = facts.filter(Boolean).slice(0, lines);
-    const height = (texts.length - 1) * 15.5;
-    const middle = chipH / 2 + 4.5 - height / 2;
     this.lines.forEach((line, i) => {
-      setText(line, texts[i] ?? '');
-      setAttribute(line, 'y', (middle + i * 15.5).toFixed(1));
+      const [text = '', left = 0, y = 0] = lines[i] ?? [];
+      setText(line, text);
+      setPosition(line, left, y);
       if (replica.role === 'candidate') colourVotes(line);
     });
     const node = view.nodes.find((n) => n.id === replica.node)?.name ?? '';
     setText(this.letter, LETTERS[replica.role]);
-    setName(this.element, `${shard} on ${node}`, roleWord(replica.role), `term ${replica.term}`);
+    setName(
+      this.element,
+      `${shard} on ${node}`,
+      roleWord(replica.role),
+      `term ${replica.term}`,
+      ...(said?.slice(0, 1) ?? []),
+    );
   }
 }
 
-/** @param {Geometry} geometry */
-function textStart({ disc, inset }) {
-  return disc * 2 + inset + Math.max(inset, RIM_WIDTH);
+/**
+ * A replica's role, from the longest wording to the shortest.
+ * @param {Replica} replica
+ * @param {View} view
+ */
+function rolesOf(replica, view) {
+  const { role, node } = replica;
+  if (isRemoved(replica, view)) return ['removed'];
+  if (role === 'asleep' && view.nodes[node - 1]?.status === 'up') return ['starting'];
+  return role === 'uninitialized' ? [roleWord(role), 'empty'] : [roleWord(role)];
+}
+
+/**
+ * The number that matters most for a replica, likewise. The first view needs none.
+ * @param {Replica} replica
+ * @param {View} view
+ * @param {Geometry} geometry
+ * @param {Detail} detail
+ */
+function tagsOf({ id, shard, role, term, epoch }, view, { size }, detail) {
+  if (role === 'tombstone') return [];
+  const terms = [`term ${term}`, `t${term}`];
+  // In a single group, a replica's id is just its node's id.
+  if (detail === 'numbers') return hasKeys() ? [`r${id} · term ${term}`, ...terms] : terms;
+  if (size.hasClient && !size.hasBar && view.replicas.some((it) => it.epoch[0] > 1))
+    return [`term ${term} · epoch ${epoch[0]}`, `epoch ${epoch[0]}`];
+  return size.logShard === shard ? terms : [];
 }
 
 /**
@@ -260,19 +294,9 @@ function silenceOf({ role, node, electionLeftPermille, leaderHeardNs }, view) {
 function factsOf(replica, view, detail) {
   const { role, term, catchUpPermille, votesGranted, votesHeard, range, awaitsSplit } = replica;
   const { confVer, handover, availability } = shardOf(replica, view) ?? {};
-  const facts = [
-    role,
-    term,
-    catchUpPermille,
-    votesGranted,
-    votesHeard,
-    range,
-    awaitsSplit,
-    confVer,
-    handover,
-    availability,
-    view.nodes.find(({ id }) => id === replica.node)?.status,
-  ];
+  const own = [role, term, catchUpPermille, votesGranted, votesHeard, range, awaitsSplit];
+  const { status } = view.nodes.find(({ id }) => id === replica.node) ?? {};
+  const facts = [own, replica.epoch, confVer, handover, availability, status];
   // A learner depends on the other replicas, which change with every step.
   if (role === 'learner') return [facts, view.steps];
   return detail === 'numbers'
@@ -320,50 +344,42 @@ function tasksOf(replica, view) {
   if (!shard) return ['awaits the merge', 'awaits merge'];
   const silence = silenceOf(replica, view);
   if (silence) return [`no heartbeat for ${silence}`, 'no heartbeat', silence];
-  if (role === 'candidate') return [votes(replica, view)];
+  if (role === 'candidate') return votes(replica, view);
   if (role === 'tombstone' || isRemoved(replica, view)) return [];
   if (role === 'uninitialized')
     return replica.awaitsSplit
-      ? ['awaits the split', 'awaits split']
-      : ['awaits a snapshot', 'no snapshot'];
+      ? ['awaits the split', 'awaits split', 'no split yet']
+      : ['awaits a snapshot', 'no snapshot', 'no data'];
   if (role === 'asleep') {
     const isDown = view.nodes.find(({ id }) => id === replica.node)?.status === 'down';
     return isDown ? ['until restart'] : [];
   }
   if (role === 'learner') return lagTexts(replica, view) ?? ['has no vote'];
   if (role === 'leader' && shard.handover === 'frozen') return ['frozen for a merge', 'frozen'];
-  if (role === 'leader' && shard.handover === 'transfer') return ['handing over'];
-  if (role === 'leader' && shard.availability !== 'writable') return ['no writes now', 'no writes'];
+  if (role === 'leader' && shard.handover === 'transfer') return ['transfer under way', 'transfer'];
+  if (role === 'leader' && shard.availability !== 'writable') return ['writes wait', 'waits'];
   if (!hasKeys() || !range) return [role === 'leader' ? 'serves requests' : 'stores the log', ''];
   return keyRange(...range);
 }
 
-/** @param {Replica['role']} role */
-function shortRole(role) {
-  if (role === 'tombstone') return 'deleted';
-  if (role === 'asleep') return 'on disk';
-  return role === 'uninitialized' ? 'empty' : role;
-}
-
 /**
- * The index that matters for a replica's role.
+ * The index that matters for a replica's role, from the longest wording to the shortest.
  * @param {Replica} replica
  * @param {View} view
- * @param {boolean} roomy
  */
-function progress(replica, view, roomy) {
-  if (replica.role === 'tombstone') return 'data gone';
-  if (replica.role === 'uninitialized') return '';
-  if (replica.role === 'asleep')
-    return roomy ? `log to ${replica.lastLog}` : `log ${replica.lastLog}`;
-  if (replica.role === 'candidate') return votes(replica, view);
-  if (replica.role === 'learner') {
+function progress(replica, view) {
+  const { role, lastLog, committed, applied } = replica;
+  if (role === 'tombstone') return ['data gone'];
+  if (role === 'uninitialized') return [];
+  if (role === 'asleep') return [`log to ${lastLog}`, `log ${lastLog}`];
+  if (role === 'candidate') return votes(replica, view);
+  if (role === 'learner') {
     const leader = view.replicas.find((r) => r.shard === replica.shard && r.role === 'leader');
-    return leader ? `${replica.lastLog} / ${leader.lastLog}` : `${replica.lastLog}`;
+    return [leader ? `${lastLog} / ${leader.lastLog}` : `${lastLog}`];
   }
-  if (replica.role === 'leader')
-    return roomy ? `commit ${replica.committed}` : `cmt ${replica.committed}`;
-  return roomy ? `applied ${replica.applied}` : `app ${replica.applied}`;
+  return role === 'leader'
+    ? [`commit ${committed}`, `cmt ${committed}`]
+    : [`applied ${applied}`, `app ${applied}`];
 }
 
 /** @typedef {'counted' | 'given' | 'refused' | 'open'} Vote */
@@ -380,7 +396,7 @@ function votes(candidate, view) {
   const dots = votersOf(view, candidate.shard).map(
     ({ node }) => VOTE_DOTS[voteOf(candidate, node)],
   );
-  return `votes ${dots.join('')}`;
+  return [`votes ${dots.join('')}`, dots.join('')];
 }
 
 /**

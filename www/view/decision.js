@@ -10,7 +10,7 @@ import { nothing, svg } from '../vendor/lit-html.js';
 /** Room for the labels on the left, for what happened above, and for times below. */
 const [LEFT, RIGHT, TOP, BOTTOM] = [52, 24, 40, 24];
 /** The minimum distance between two event labels. */
-const NAME_WIDTH = 86;
+const NAME_WIDTH = 40;
 
 /**
  * @param {DecisionSearch} decision
@@ -65,12 +65,12 @@ const timeOf = ({ timeNs }) => timeNs;
  */
 function drawMarks(marks, x, bottom) {
   let free = 0;
-  return marks.map(({ timeNs, text }) => {
+  return marks.map(({ timeNs, text, glyph }) => {
     const left = x(timeNs);
     const hasRoom = left >= free;
     if (hasRoom) free = left + NAME_WIDTH;
     return svg`<path class="frame" d="M${left} ${TOP - 12}V${bottom}"></path>
-      <text x=${left} y=${TOP - 18}>${hasRoom ? text.replace(/,.*/, '') : ''}</text>`;
+      <text x=${left} y=${TOP - 18}>${hasRoom ? glyph : ''}<title>${text}</title></text>`;
   });
 }
 

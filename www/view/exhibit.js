@@ -1,5 +1,5 @@
 // The line below the cluster. It has facts that the picture lacks: the fields of a split, its impact, or what the move
-// has gained. Its button opens the explanation with the code.
+// has gained. After a lesson, it offers requests by hand. Its button opens the explanation with the code.
 
 import { buttonById, byId, setText } from '../dom.js';
 import { awaitsFigures, FIGURES_NS } from '../engine/stops.js';
@@ -8,7 +8,8 @@ import { html, nothing, render } from '../vendor/lit-html.js';
 import { GLYPHS } from './entries.js';
 import { ENDING, FIRST_VIEW, headlineOf, stopOf } from './headline.js';
 
-/** @import { Excerpt, Shard, SplitEntry, State, View } from '../types.d.ts' */
+/** @import { Session } from '../session.js' */
+/** @import { Excerpt, Shard, SplitEntry, State, Topic, View } from '../types.d.ts' */
 
 /** A narrow window has no room beside the cluster for the list of captions or their details. */
 const IS_NARROW = matchMedia('(max-width: 999px)');
@@ -18,8 +19,12 @@ const SLACK_NS = 1e7;
 const MEASURING = html`<span>Measuring throughput and latency for one second…</span>`;
 
 export class Exhibit {
-  /** @param {{ excerptOf(stop: string): Excerpt | undefined }} explanation */
-  constructor(explanation) {
+  /**
+   * @param {{ excerptOf(stop: string): Excerpt | undefined }} explanation
+   * @param {Session} session
+   */
+  constructor(explanation, session) {
+    this.session = session;
     this.explanation = explanation;
     this.root = byId('exhibit');
     this.evidence = byId('evidence');
@@ -36,12 +41,26 @@ export class Exhibit {
     const code = state.commentary?.lesson?.rule ? 'Show the code of this rule' : ofStep;
     this.button.classList.toggle('with-code', Boolean(code));
     setText(this.button, (!IS_NARROW.matches && code) || 'Tell me more');
-    render(evidenceFor(stop, state, state.view), this.evidence);
+    const { lesson, ruleOff, client } = state.commentary ?? {};
+    const isOpen = (lesson || ruleOff) && client && !state.isRunningScript;
+    render(
+      isOpen ? this.#drawRequests(client.nextWrite) : evidenceFor(stop, state, state.view),
+      this.evidence,
+    );
+  }
+
+  /** @param {[key: number, value: number]} write */
+  #drawRequests([key, value]) {
+    const { session } = this;
+    return html`<span class="by-hand">
+      <button type="button" @click=${() => session.submitAndAnswer({ type: 'write', key, value })}>Write ${value}</button>
+      <button type="button" @click=${() => session.submitAndAnswer({ type: 'read', key })}>Read key ${key}</button>
+    </span>`;
   }
 }
 
 /**
- * @param {string} stop
+ * @param {Topic} stop
  * @param {State} state
  * @param {View} view
  */
@@ -49,7 +68,7 @@ function evidenceFor(stop, state, view) {
   if (state.commentary?.lesson) return nothing;
   const { performance, performanceBefore } = state.sceneDetails ?? {};
   const headline = headlineOf(state);
-  const isResult = awaitsFigures(headline) && ['moved', 'leads'].includes(stop);
+  const isResult = awaitsFigures(headline) && (stop === 'moved' || stop === 'leads');
   if (isResult && performance && performanceBefore)
     return view.timeNs + SLACK_NS < (headline?.holdsNs ?? 0)
       ? MEASURING
@@ -57,13 +76,13 @@ function evidenceFor(stop, state, view) {
   if (state.commentary?.challenge && performance) return drawFigures('Last second:', [performance]);
   if (stop === ENDING) return drawGain(state, view);
   const entry = state.commentary?.splitEntry;
-  if (entry && ['propose-split', 'split-lost'].includes(stop)) return drawEntry(entry);
+  if (entry && (stop === 'propose-split' || stop === 'split-lost')) return drawEntry(entry);
   // The four phases are about the last shard.
   const named = headlineOf(state)?.shard;
   const shard = view.shards.findLast(({ id }) => id === (named ?? id));
   if (shard && stop === 'two-shards') return drawImpact(state, view, shard);
   if (stop === FIRST_VIEW && !IS_NARROW.matches && state.sceneDetails?.keysPerCell === 1)
-    return html`<span class="tip">Each cell is a key. It lights up when that replica applies a write.</span>`;
+    return html`<span class="tip">Each cell is a key, and lights up at a write. Heartbeats refill a follower’s ring, its election timer.</span>`;
   if (!IS_NARROW.matches || !stop || state.isLecture) return nothing;
   if (stop === FIRST_VIEW)
     return html`<span class="tip"><b>ShardScope</b> runs a real Raft cluster (OpenRaft) in this tab.</span>`;
@@ -75,7 +94,7 @@ function evidenceFor(stop, state, view) {
 /** @param {SplitEntry} entry */
 function drawEntry({ version, key, child, replicas }) {
   const ids = replicas.map(([node, id]) => `n${node}: r${id}`).join(', ');
-  return html`<code class="fields">${GLYPHS.split} Split { key: <b>${key}</b>, child: <b>${child}</b>, epoch: <b>v${version}</b>, replicas: [<b>${ids}</b>] }</code>`;
+  return html`<code class="fields" translate="no">${GLYPHS.split} Split { key: <b>${key}</b>, child: <b>${child}</b>, epoch: <b>v${version}</b>, replicas: [<b>${ids}</b>] }</code>`;
 }
 
 /**

@@ -6,7 +6,7 @@ import { html, nothing, render } from '../vendor/lit-html.js';
 import { drawGoal } from './goal.js';
 import { stopOf } from './headline.js';
 import { highlight } from './highlight.js';
-import { drawNames, emphasize, seenCaptions } from './story.js';
+import { drawNames, emphasize, fresh, seenCaptions } from './story.js';
 
 /** @import { CaptionSteps } from '../controls/captions.js' */
 /** @import { Session } from '../session.js' */
@@ -76,8 +76,8 @@ export class Explanation {
     };
     return render(
       html`<p class="row">${move(-1, 'Previous')}${move(1, 'Next')}</p>
-        <p class="sentence">${emphasize(headline.text, view)}</p>
-        <p>${emphasize(headline.details, view)}</p>
+        <p class="sentence">${fresh(headline.text, emphasize(headline.text, view))}</p>
+        <p>${fresh(headline.details, emphasize(headline.details, view))}</p>
         <div class="goal-details">${drawGoal(state, this.steps.session)}</div>
         ${excerpt ? drawExcerpt(excerpt, Boolean(ruleOff)) : nothing}
         ${lesson?.rule ? drawRule(lesson.rule) : nothing}
@@ -108,5 +108,5 @@ function drawExcerpt({ file, name, code, ruleLines }, isRuleOff) {
   };
   const ofRule = isRuleOff ? 'The lines that are switched off' : 'The lines of the rule';
   return html`<h3>${ruleLines ? ofRule : 'The code that ran'}: <code>${name}()</code> <span class="soft">in ${file}</span></h3>
-    <pre tabindex="0" role="region" aria-label="Rust code"><code>${code.split('\n').map(line)}</code></pre>`;
+    <pre translate="no" tabindex="0" role="region" aria-label="Rust code"><code>${code.split('\n').map(line)}</code></pre>`;
 }

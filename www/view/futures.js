@@ -105,7 +105,7 @@ export class Futures {
     const study = emptyStudy();
     study.seed = view.seed;
     study.steps = fromHere ? view.steps : -1;
-    study.marks = marks.filter(({ name }) => /crashed|paused|^link_cut/.test(name));
+    study.marks = marks.filter(({ isFault, problem }) => isFault && !problem);
     this.study = study;
     this.shown = 'replays';
     await this.#work(async () => {

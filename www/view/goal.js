@@ -4,6 +4,7 @@ import { byId } from '../dom.js';
 import { html, nothing, render } from '../vendor/lit-html.js';
 import { currentVerdict } from '../verdict.js';
 import { headlineOf } from './headline.js';
+import { fresh } from './story.js';
 
 /** @import { Session } from '../session.js' */
 /** @import { State } from '../types.d.ts' */
@@ -49,6 +50,9 @@ export function drawGoal(state, session) {
       <button type="button" @click=${() => session.undo()}>Undo</button>
       <button type="button" @click=${() => session.restart()}>Start again</button>
     </p>
-    <details><summary>How it is tested</summary><p>${challenge.method}</p></details>
-    <details><summary>A hint</summary><p>${challenge.hint}</p></details>`;
+    ${fresh(
+      challenge.name,
+      html`<details><summary>How it is tested</summary><p>${challenge.method}</p></details>
+    <details><summary>A hint</summary><p>${challenge.hint}</p></details>`,
+    )}`;
 }

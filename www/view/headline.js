@@ -1,11 +1,12 @@
-// The captions of the run. The engine provides their text, and puts the headline last.
+// The captions of the run. The engine chooses the headline, and puts it last.
 
-import { verdictCaption } from '../verdict.js';
-
-/** @import { Caption, Scenario, State } from '../types.d.ts' */
+/** @import { Caption, Scenario, State, Topic } from '../types.d.ts' */
 
 /** The caption that the page opens with, and the last one of the four phases. */
+/** @type {[Topic, Topic]} */
 export const [FIRST_VIEW, ENDING] = ['hot', 'won-back'];
+/** Once less of its election timeout is left, a follower is timing out. Regular heartbeats keep it above that. */
+export const TIMING_OUT_PERMILLE = 800;
 
 /**
  * The captions whose events have happened. Each describes its own moment, and the last one is the headline.
@@ -17,7 +18,7 @@ export function shownCaptions({ view, commentary }) {
 }
 
 /**
- * The shown captions; before the first one, the title of a scenario.
+ * The shown captions. A source without a narrator has none before its script's first one, so its title stands in.
  * @param {State} state
  */
 export function captionsOf(state) {
@@ -55,20 +56,18 @@ export function isCatchingUp(state) {
 export function headlineOf(state) {
   const captions = captionsOf(state);
   const [{ id, newestId }, newest] = [state.caption, captions.at(-1)];
-  return (
-    verdictCaption(state) ??
-    captions.find((caption) => caption.id === id && newest?.id === newestId) ??
-    newest
-  );
+  return captions.find((caption) => caption.id === id && newest?.id === newestId) ?? newest;
 }
 
 /**
  * The kind of step that the headline describes; '' if it is no such stop.
  * @param {State} state
+ * @returns {Topic}
  */
 export function stopOf(state) {
   const headline = headlineOf(state);
-  return headline && isStop(headline) ? (headline.topic ?? headline.id) : '';
+  // The captions of real processes are named after their topics.
+  return headline && isStop(headline) ? (headline.topic ?? /** @type {Topic} */ (headline.id)) : '';
 }
 
 /**
@@ -80,16 +79,6 @@ export function isStop({ phase, topic, statement }) {
 }
 
 /**
- * Whether the narrator decides which events matter. Otherwise all major ones do: in other applications, and under a
- * script's own captions.
- * @param {Pick<State, 'commentary'>} state
- */
-export function isNarrated({ commentary }) {
-  const headline = commentary?.steps.at(-1);
-  return commentary !== null && (!headline || Boolean(headline.topic || headline.statement));
-}
-
-/**
  * Changes when there is something new to read. A statement keeps its id while its content changes.
  * @param {Caption | undefined} caption
  */
@@ -98,22 +87,13 @@ export function identityOf(caption) {
 }
 
 /**
- * The picture of the headline's subject. It takes the place of the clients, unless the user has asked for them,
- * or works on a challenge.
+ * What the scene adds for the headline. It adds nothing if the user has asked for everything, or works on a challenge.
  * @param {State} state
  */
-export function closeUpOf(state) {
-  const showsClients =
-    state.isDetailed || state.selection.kind === 'client' || state.commentary?.challenge;
-  return showsClients ? null : (headlineOf(state)?.closeUp ?? null);
-}
-
-/**
- * The picture of a lesson. It takes the place of the whole scene, unless the user has asked for everything.
- * @param {State} state
- */
-export function boardOf({ commentary, isDetailed }) {
-  return isDetailed ? null : (commentary?.board ?? null);
+export function focusOf(state) {
+  return state.isDetailed || state.commentary?.challenge
+    ? null
+    : (headlineOf(state)?.focus ?? null);
 }
 
 /**

@@ -25,13 +25,14 @@ const MEANINGS = [
   ],
   [
     '.chip.follower',
-    'A follower stores the log and has a vote. It can take over if the leader fails.',
+    'A follower stores the log and has a vote. Heartbeats refill its ring; if that runs out, it starts an election.',
   ],
   ['.chip.learner', 'A learner has no vote. Its circle fills as it catches up.'],
   ['.chip.candidate', 'A candidate asks the other replicas to elect it.'],
   ['.chip.uninitialized', 'A new replica that has no data yet.'],
   ['.chip.asleep', 'This replica is on the disk of a node that is down.'],
   ['.chip.tombstone', 'This replica was deleted.'],
+  ['.load', 'How much of the last second this node has worked. At 100%, clients have to queue.'],
   ['.client.coming', 'Dashed: this client’s request has not reached the node yet.'],
   ['.client.served', 'Filled: the node is serving this client’s request.'],
   [
@@ -52,6 +53,7 @@ const MEANINGS = [
   ['.lengths', 'How long these keys were unavailable for writes.'],
   ['.readable', 'A gap: a split, a merge or a change of the leader paused writes.'],
   ['.shut', 'Red: a write outage. No write to these keys was acknowledged.'],
+  ['.ticks', 'Time in the cluster. Phases 2 to 4 are so short that the timeline zooms in on them.'],
   ['.owners', 'Who led these keys from here on.'],
   ['.marks', 'An event. Select its symbol to see what caused it.'],
   ['.bands', 'Time runs to the right, and the colour says which shard had these keys.'],

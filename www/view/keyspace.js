@@ -3,7 +3,9 @@
 
 import { createSvg, Keyed, setAttribute, setBox, setName, setPosition, setText } from '../dom.js';
 import { count, hue, keyRange } from '../format.js';
-import { hasKeys, partOf } from './scale.js';
+import { shardLetter } from '../selection.js';
+import { fitting, widthOf } from './measure.js';
+import { partOf } from './scale.js';
 
 /** @import { Interruption, Shard, State, View } from '../types.d.ts' */
 /** @import { Geometry } from './geometry.js' */
@@ -12,8 +14,6 @@ import { hasKeys, partOf } from './scale.js';
 const HEAT_MIN = 5;
 /** The height of the title above the heat map. */
 const TITLE = 16;
-/** Approximate width of a letter. */
-const LETTER = 6.7;
 /** The minimum width at which a range shows more than its name. */
 const DETAILS_WIDTH = 70;
 
@@ -25,7 +25,7 @@ export class KeySpace {
   constructor(root, flowRoot) {
     this.root = root;
     this.flowRoot = flowRoot;
-    this.title = createSvg('text', { class: 'note', x: 0 });
+    this.title = createSvg('text', { class: 'soft' });
     const [asleep, ranges] = [createSvg('g'), createSvg('g')];
     root.append(this.title, asleep, ranges);
     this.ranges = new Keyed(
@@ -51,14 +51,14 @@ export class KeySpace {
    * @param {State} state
    */
   update(view, geometry, { selection, isDetailed, interruptions }) {
-    if (!hasKeys()) return;
+    if (!geometry.size.hasBar) return;
     const { heat } = view.keySpace;
     const part = (/** @type {number} */ key) => partOf(view, key);
     const most = Math.max(HEAT_MIN, ...heat);
     const high = Math.max(0, geometry.heatH - (geometry.heatH > 3 * TITLE ? TITLE : 4));
     const hasTitle = geometry.heatH > 3 * TITLE;
     setText(this.title, hasTitle ? 'requests in the last second, by key' : '');
-    setPosition(this.title, 0, geometry.bar.y - (high * Math.max(...heat)) / most - 7);
+    setPosition(this.title, geometry.left, TITLE - 4);
     this.ranges.update(view.shards, (drawn, shard) => {
       const from = geometry.key(part(shard.first));
       const box = { ...geometry.bar, x: from, w: geometry.key(part(shard.last + 1)) - from };
@@ -67,6 +67,7 @@ export class KeySpace {
         alone: view.shards.length === 1,
         isDetailed,
         isPaused,
+        isStarting: shard.lastLeader === null && view.incidents.length === 0,
       });
       drawn.drawHeat(barsOf(view, shard, geometry, high / most));
       const chosen = selection.kind === 'shard' && selection.id === shard.id;
@@ -165,7 +166,7 @@ class SleepingRange {
   draw({ x, y, w, h }, words) {
     setBox(this.bar, { x: x + 0.5, y: y + 0.5, w: Math.max(1, w - 1.5), h: h - 1 });
     setPosition(this.text, x + w / 2, y + h / 2 + 4.5);
-    setText(this.text, words.length * LETTER < w - 12 ? words : '');
+    setText(this.text, fitting([words], w - 12, 12));
   }
 }
 
@@ -213,29 +214,15 @@ class Range {
    * @param {Shard} shard
    * @param {import('./geometry.js').Box} box
    * @param {number} high of the heat above it
-   * @param {{ alone: boolean, isDetailed: boolean, isPaused: boolean }} how
+   * @param {{ alone: boolean, isDetailed: boolean, isPaused: boolean, isStarting: boolean }} how
    */
-  draw(shard, box, high, { alone, isDetailed, isPaused }) {
+  draw(shard, box, high, { alone, isDetailed, isPaused, isStarting }) {
     const { name, first, last, availability } = shard;
     const { x, y, w, h } = box;
     // Only wide ranges show their load, which changes all the time.
     const details = w > DETAILS_WIDTH ? [shard.opsPerSecond, shard.version, shard.confVer] : [];
-    const seen = [
-      x,
-      y,
-      w,
-      h,
-      high,
-      first,
-      last,
-      availability,
-      alone,
-      isDetailed,
-      isPaused,
-      shard.handover,
-      shard.starvedBy,
-      ...details,
-    ].join();
+    const facts = [first, last, availability, shard.handover, shard.starvedBy, details];
+    const seen = [x, y, w, h, high, alone, isDetailed, isPaused, isStarting, facts].join();
     if (seen === this.seen) return;
     this.seen = seen;
     setBox(this.tap, { x, y: y - high, w, h: h + high });
@@ -245,24 +232,22 @@ class Range {
     // The most important text gets its room first.
     let room = w - 20;
     const write = (/** @type {SVGElement} */ text, /** @type {string[]} */ ...choices) => {
-      const said = choices.find((words) => words.length * LETTER <= room) ?? '';
+      const said = fitting(choices, room, 12, text.classList.contains('bad'));
       setText(text, said);
-      room -= said ? said.length * LETTER + 10 : 0;
+      room -= said ? widthOf(said, 12, true) + 8 : 0;
     };
-    write(this.name, name);
     // A narrow range has room only for its letter.
-    const letter =
-      name.length * LETTER > w - 20 &&
-      availability !== 'unavailable' &&
-      name.match(/^shard_(.)$/)?.[1];
-    if (letter && w > 2 * LETTER) setText(this.name, letter);
-    if (letter) room = 0;
-    setPosition(this.name, letter ? x + (w - LETTER) / 2 - 1 : x + 12, middle);
-    const shut = availability === 'unavailable' && !isPaused;
+    const hasName = widthOf(name, 13, true) <= room;
+    const title = hasName ? name : fitting([shardLetter(shard.id)], w - 4, 13, true);
+    const titleW = widthOf(title, 13, true);
+    room = hasName ? room - titleW - 8 : 0;
+    setText(this.name, title);
+    setPosition(this.name, hasName ? x + 10 : x + (w - titleW) / 2, middle);
+    const shut = availability === 'unavailable' && !isPaused && !isStarting;
     const rate = count(shard.opsPerSecond);
     const epoch = `epoch ${shard.version}.${shard.confVer} · ${rate} requests/s`;
-    const left = x + 12 + name.length * LETTER + 10;
-    setPosition(this.rate, x + w - 12, middle);
+    const left = x + 18 + titleW;
+    setPosition(this.rate, x + w - 10, middle);
     this.rate.classList.toggle('bad', shut);
     const ranges = [
       `${keys}. A shard is a range of keys; this one holds them all.`,
@@ -270,10 +255,12 @@ class Range {
     ];
     const waits = shard.starvedBy ? `all clients wait for ${shard.starvedBy}` : '';
     // The keys matter more than the load.
-    const reserved = shortKeys.length * LETTER + 10;
+    const reserved = widthOf(shortKeys, 12) + 8;
     room -= reserved;
     if (shard.handover === 'frozen') write(this.rate, 'frozen for a merge', 'frozen', '✕');
     else if (shut) write(this.rate, 'unavailable for writes', 'unavailable', '✕');
+    else if (isStarting && availability === 'unavailable')
+      write(this.rate, 'electing its first leader', 'starting');
     else if (isPaused) write(this.rate, 'writes wait briefly', 'paused', '‖');
     else if (waits) write(this.rate, waits, 'no requests');
     else

@@ -9,7 +9,7 @@ import { LETTERS as KIND_LETTERS } from './messages.js';
 /** @type {[keyof typeof ROLE_LETTERS, string][]} */
 const ROLES = [
   ['leader', 'leader'],
-  ['follower', 'follower; a rim shows the time left until it campaigns'],
+  ['follower', 'follower; its ring is the time left until it campaigns'],
   ['candidate', 'candidate: asks for votes'],
   ['learner', 'learner: fills as it catches up, has no vote'],
   ['uninitialized', 'created by a message, waits for its data'],
@@ -69,8 +69,8 @@ const BANDS = [
 ];
 
 const LOADS = [
-  ['leading', 'leading: serves the requests of clients'],
-  ['following', "following: replicates another leader's writes"],
+  ['leading', 'as leader: serves the requests of clients'],
+  ['following', "as follower: replicates another leader's writes"],
 ];
 
 export function fillLegend() {
@@ -88,13 +88,14 @@ export function fillLegend() {
       <h3>Messages: the colour is the shard</h3>
       <p>${drawDot('', 'request')}a request</p>
       <p>${drawDot('', 'reply')}a reply</p>
+      <p><span class="glyph" aria-hidden="true">✕</span>a lost message</p>
       ${KINDS.map(([kind, words]) => html`<p class="lettered">${drawDot(KIND_LETTERS[kind], 'request')}${words}</p>`)}
       <p class="lettered">${drawDot('+', 'reply')}a reply that accepts</p>
       <p class="lettered">${drawDot('−', 'reply')}a reply that refuses</p>
       <h3>Timeline: the key space over time</h3>
       ${BANDS.map(([look, words]) => html`<p><svg class="timeline-key" width="26" height="14" aria-hidden="true"><rect class=${look} width="26" height="14" rx="2"></rect></svg>${words}</p>`)}
-      <h3>Entries in the Log panel</h3>
-      ${ENTRIES.map(([state, kind, words]) => html`<p class="hue-0"><span class="cell ${state}" aria-hidden="true">${GLYPHS[kind]}</span>${words}</p>`)}
+      <h3>Log entries: the number is the term</h3>
+      ${ENTRIES.map(([state, kind, words]) => html`<p class="hue-0"><span class="cell ${state}" aria-hidden="true">${kind === 'data' ? '' : GLYPHS[kind]}6</span>${words}</p>`)}
     `,
     byId('legend'),
   );

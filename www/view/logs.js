@@ -1,5 +1,5 @@
-// The Log panel: the last log entries of each replica as a strip, with the strips of a shard aligned by index. Dashed
-// entries are uncommitted, solid ones committed, and filled ones applied. A split cuts the strips of the parent, and
+// The Log panel: the last log entries of each replica as a strip, with the strips of a shard aligned by index. Each
+// entry shows its term. Dashed entries are uncommitted, solid ones committed, and filled ones applied. A split cuts the strips of the parent, and
 // the strips of the new shard begin there.
 
 import { byId, setText, watchSize } from '../dom.js';
@@ -7,6 +7,7 @@ import { hue, roleWord } from '../format.js';
 import { selectionFor } from '../selection.js';
 import { html, nothing, render, repeat } from '../vendor/lit-html.js';
 import { GLYPHS, stateOf } from './entries.js';
+import { hasKeys } from './scale.js';
 
 /** @import { Session } from '../session.js' */
 /** @import { Store } from '../state.js' */
@@ -17,7 +18,7 @@ import { GLYPHS, stateOf } from './entries.js';
 /** @typedef {{ log: Log, replica: Replica, shard: Shard, window: Window, isFirst: boolean }} Strip `isFirst` of its shard */
 
 /** Width of an entry with its gap, and of the stub that stands for all earlier entries. */
-const [CELL, STUB] = [23, 74];
+const [CELL, STUB] = [29, 74];
 /** When the window is full, it moves by this many cells, so that it does not move with each write. */
 const LEAP = 6;
 /** The cells reserved on the right for the followers' progress, and the minimum number of cells shown. */
@@ -71,9 +72,11 @@ export class Logs {
     if (runId !== this.runId) this.bases.clear();
     this.runId = runId;
     const isOpen = tab === 'log';
-    if (view && this.isLoading !== isOpen) {
-      this.isLoading = isOpen;
-      this.session.showLogs(isOpen);
+    // The scene shows the log of a user's application.
+    const needsLogs = isOpen || !hasKeys();
+    if (view && this.isLoading !== needsLogs) {
+      this.isLoading = needsLogs;
+      this.session.showLogs(needsLogs);
     }
     if (!view || !isOpen) return;
     const seen = [view, logShard, selection];
@@ -153,7 +156,7 @@ export class Logs {
           ${repeat(
             entries,
             ({ index }) => index,
-            (entry) => drawEntry(entry, replica),
+            (entry) => drawEntry(entry, replica, nodeName(view, log.node), shard.name),
           )}
           ${drawProgress(replica, view)}
         </div>
@@ -247,11 +250,14 @@ function nodeName({ nodes }, node) {
 /**
  * @param {LogEntry} entry
  * @param {Replica} replica
+ * @param {string} node
+ * @param {string} shard
  */
-function drawEntry({ index, term, kind, text }, replica) {
+function drawEntry({ index, term, kind, text }, replica, node, shard) {
   const state = stateOf(index, replica);
   const title = `${index}: ${text || kind}, term ${term}, ${describeState(state)}`;
-  return html`<span class="${state} ${kind}" title=${title} .style=${`--index: ${index - 1}`}>${GLYPHS[kind]}</span>`;
+  return html`<span class="${state} ${kind}" title=${title} .style=${`--index: ${index - 1}`}
+    data-testid="entry" data-node=${node} data-shard=${shard} data-index=${index} data-term=${term}>${kind === 'data' ? '' : GLYPHS[kind]}${term}</span>`;
 }
 
 /**

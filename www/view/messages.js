@@ -1,8 +1,9 @@
-// The messages between nodes. Each is a dot that moves along a curve in virtual time. At high speeds, a dot would arrive within a frame. Then the
-// width of the curve shows how many messages are in flight. Part of the scene.
+// The messages in flight. Each is a dot that moves along a curve in virtual time. At high speeds, a dot would arrive
+// within a frame. Then the width of the curve shows the traffic, and swells with each heartbeat. Part of the scene.
 
 import { createSvg, setAttribute } from '../dom.js';
 import { hue } from '../format.js';
+import { nodeAtEnd } from '../selection.js';
 import { along, pathOf } from './geometry.js';
 
 /** @import { Message, State, View } from '../types.d.ts' */
@@ -32,6 +33,10 @@ const STILL_AT = 0.62;
 const MEMORY = 0.92;
 /** Smaller changes of a curve's width cannot be seen, and each one costs a repaint. */
 const WIDTH_STEP = 0.8;
+/** How long the curve of a heartbeat swells, and how long a delayed message takes for the parts of its way. */
+const [BEAT_NS, HOP_NS] = [120e6, 3e6];
+
+/** @typedef {Pick<Message, 'shard' | 'from' | 'to'>} Way */
 
 export class Messages {
   /**
@@ -67,8 +72,10 @@ export class Messages {
       arc.dotCount = 0;
       arc.chosen = arc.link === link;
     }
+    const isMoving = state.playing || state.isServing;
     for (const [id, dot] of this.dots) {
-      if (dot.hasEnded(state.drawnNs, state.playing)) {
+      // labels.js shows the losses that the engine reports.
+      if (dot.hasEnded(state.drawnNs, isMoving) || (dot.lost && state.sceneDetails)) {
         dot.remove();
         this.dots.delete(id);
         continue;
@@ -81,7 +88,7 @@ export class Messages {
     }
     for (const [key, arc] of this.arcs) {
       arc.draw(showsWidths);
-      if (arc.emptyFrames > LINGER || (!state.playing && arc.dotCount === 0)) {
+      if (arc.emptyFrames > LINGER || (!isMoving && arc.dotCount === 0)) {
         arc.element.remove();
         this.arcs.delete(key);
       }
@@ -107,7 +114,20 @@ export class Messages {
       const known = this.dots.get(message.id);
       const row = Math.max(0, geometry.rowOf(message.shard));
       if (known) known.message = message;
-      else if (isRowVisible(row)) this.#add(message, row, geometry);
+      else {
+        const arc = isRowVisible(row) && this.#arcOf(message, view, geometry);
+        if (arc) this.dots.set(message.id, new Dot(message, arc));
+      }
+    }
+    for (const arc of this.arcs.values()) arc.beat = 0;
+    for (const { shard, node, leader, leaderHeardNs } of showsWidths && geometry.showsAllRows
+      ? view.replicas
+      : []) {
+      const beat =
+        leader === null || leader === node ? 0 : 1 - (leaderHeardNs ?? BEAT_NS) / BEAT_NS;
+      const arc =
+        beat > 0 && this.#arcOf({ shard, from: `n${leader ?? 0}`, to: `n${node}` }, view, geometry);
+      if (arc) arc.beat = beat;
     }
     for (const [id, dot] of this.dots) {
       if (!now.has(id)) dot.end(view.timeNs, showsWidths);
@@ -127,62 +147,71 @@ export class Messages {
   }
 
   /**
-   * @param {Message} message
-   * @param {number} row
+   * @param {Way} way
+   * @param {View} view
    * @param {Geometry} geometry
    */
-  #add(message, row, geometry) {
-    const curve = curveOf(message, row, geometry);
-    if (!curve) return;
-    const key = `${message.shard}:${message.from}>${message.to}`;
-    let arc = this.arcs.get(key);
-    if (!arc) {
-      arc = new Arc(message, curve);
+  #arcOf(way, view, geometry) {
+    const key = `${way.shard}:${way.from}>${way.to}`;
+    const curve = !this.arcs.has(key) && curveOf(way, view, geometry);
+    if (curve) {
+      const arc = new Arc(way, curve, view);
       this.arcs.set(key, arc);
       this.arcRoot.append(arc.element);
     }
-    this.dots.set(message.id, new Dot(message, arc));
+    return this.arcs.get(key);
   }
 }
 
 /**
- * The curve of a message between two nodes; `null` for those of clients and placement, which are not drawn.
- * @param {Message} message
- * @param {number} row
+ * The curve of a message; `null` for those of placement and of queued clients, which are not drawn.
+ * @param {Way} way
+ * @param {View} view
  * @param {Geometry} geometry
  * @returns {Curve | null}
  */
-export function curveOf({ from, to }, row, geometry) {
-  const node = (/** @type {string} */ name) =>
-    /^n\d+$/.test(name) ? Number(name.slice(1)) - 1 : -1;
-  const [a, b] = [node(from), node(to)];
-  const isDrawn = Math.min(a, b) >= 0 && Math.max(a, b) < geometry.size.nodes;
-  return isDrawn ? geometry.hop(a, b, row) : null;
+export function curveOf({ shard, from, to }, view, geometry) {
+  const [a, b] = [nodeAtEnd(view, from), nodeAtEnd(view, to)];
+  if (a && b) return geometry.hop(a - 1, b - 1, Math.max(0, geometry.rowOf(shard)));
+  return (a || b) && (from === 'c1' || to === 'c1') ? geometry.call((a || b) - 1, !a) : null;
 }
 
+/** @type {(message: Message, state: State) => boolean} */
+export const isWaiting = ({ id, dueNs }, { sceneDetails }) =>
+  dueNs === null || Boolean(sceneDetails?.delayed.includes(id));
+
 /**
- * How much of its way a message is drawn to have travelled, 0 to 1.
+ * How much of its way a message is drawn to have travelled, 0 to 1. A delayed one waits halfway.
  * @param {Message} message
  * @param {State} state
  */
-export function progressOf({ sentNs, dueNs }, { drawnNs, reducedMotion }) {
-  if (reducedMotion) return STILL_AT;
-  const part = dueNs === null ? 0.12 : (drawnNs - sentNs) / Math.max(1, dueNs - sentNs);
+export function progressOf(message, state) {
+  if (state.reducedMotion) return STILL_AT;
+  const [goneNs, leftNs] = [
+    state.drawnNs - message.sentNs,
+    (message.dueNs ?? Number.MAX_VALUE) - state.drawnNs,
+  ];
+  const part = isWaiting(message, state)
+    ? Math.max(0.12, Math.min(0.5, goneNs / HOP_NS), 1 - leftNs / HOP_NS)
+    : goneNs / Math.max(1, goneNs + leftNs);
   return Math.min(1, Math.max(0, part));
 }
 
 class Arc {
   /**
-   * @param {Message} message
+   * @param {Way} message
    * @param {Curve} curve
+   * @param {View} view
    */
-  constructor(message, curve) {
+  constructor(message, curve, view) {
     this.curve = curve;
     this.dotCount = 0;
     this.link = `${message.from}>${message.to}`;
     this.chosen = false;
     this.emptyFrames = 0;
     this.weight = 0;
+    /** 1 when a heartbeat has just arrived, and soon 0. */
+    this.beat = 0;
     this.width = 0;
     /** Cached, because reading it from the DOM is slower, and there may be hundreds of curves. */
     this.hue = hue(message.shard);
@@ -194,7 +223,7 @@ class Arc {
     const transform = `translate(${end.x.toFixed(1)} ${end.y.toFixed(1)}) rotate(${turn.toFixed(1)})`;
     this.arrow = createSvg('path', { class: 'arrow', d: 'M0 0-7-3.5V3.5z', transform });
     this.element = createSvg('g', {}, this.line, this.arrow);
-    const link = [message.from, message.to].map((name) => /^n(\d+)$/.exec(name)?.[1]);
+    const link = [message.from, message.to].map((end) => nodeAtEnd(view, end));
     const reach = { class: 'reach', d: pathOf(curve), 'data-pick': `link:${link.join('-')}` };
     // For pointers only: with the keyboard, links are selected in the inspector of their node.
     if (link[0] && link[1]) this.element.append(createSvg('path', reach));
@@ -202,9 +231,9 @@ class Arc {
 
   /** @param {boolean} showsWidths */
   draw(showsWidths) {
-    this.emptyFrames = this.dotCount > 0 ? 0 : this.emptyFrames + 1;
+    this.emptyFrames = this.dotCount + this.beat > 0 ? 0 : this.emptyFrames + 1;
     this.weight = this.weight * MEMORY + this.dotCount * (1 - MEMORY);
-    const width = showsWidths ? 1 + Math.min(7, this.weight * 5) : 1.2;
+    const width = showsWidths ? 1 + Math.min(7, Math.max(this.weight * 5, this.beat * 4)) : 1.2;
     if (!showsWidths || Math.abs(width - this.width) >= WIDTH_STEP) this.width = width;
     const state = showsWidths ? ' wide' : this.emptyFrames > 4 ? ' empty' : '';
     const look = `arc ${this.hue}${state}${this.chosen ? ' chosen' : ''}`;
@@ -250,6 +279,7 @@ class Dot {
         body,
         createSvg('text', { 'text-anchor': 'middle', y: 3.6 }, letter),
       ),
+      createSvg('path', { class: 'pause', d: 'M-10-5v10M10-5v10' }),
       createSvg('title', {}, label),
     );
   }
@@ -294,6 +324,7 @@ class Dot {
     this.element.setAttribute('transform', `translate(${x.toFixed(1)} ${y.toFixed(1)})`);
     const states = [reply ? 'reply' : 'request'];
     if (reply && !ok) states.push('refused');
+    if (isWaiting(this.message, state)) states.push('waiting');
     if (this.lost) states.push('lost');
     if (chosen) states.push('chosen');
     setAttribute(this.element, 'class', `dot ${hue(shard)} ${states.join(' ')}`);

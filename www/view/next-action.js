@@ -11,12 +11,12 @@ import { remediesFor } from './remedy.js';
 /** @import { Command, State, View } from '../types.d.ts' */
 
 /**
- * `plays` toggles playback, and `answers` plays to the result of a command.
+ * `plays` toggles playback, `skips` goes on to the next sentence, and `answers` plays to the result of a command.
  * `scenario` starts that scenario, or with '' the four phases.
  * `calls` names a method of the session.
  * `isEncore` means that the story is over, and the command only repeats a part of it.
  * @typedef {{
- *   label: string, about: string, busy: boolean, command?: Command, scenario?: string, plays?: boolean,
+ *   label: string, about: string, busy: boolean, command?: Command, scenario?: string, plays?: boolean, skips?: boolean,
  *   answers?: boolean, isEncore?: boolean, opensGallery?: boolean, calls?: 'testChallenge' | 'leaveTest' | 'undo',
  * }} Action
  */
@@ -71,8 +71,9 @@ export function nextAction(state) {
   if (state.commentary?.challenge) return inChallenge(state);
   const toResult = {
     label: 'Continue',
-    about: 'Go on to the result',
-    busy: playing,
+    about: playing ? 'Go on to the next sentence' : 'Go on to the result',
+    busy: false,
+    skips: playing,
     answers: true,
   };
   const remedies = remediesFor(view, state.commentary);
@@ -93,12 +94,18 @@ export function nextAction(state) {
     }
     const name = phase.names[phase.running - 1] ?? '';
     const isLate = playing && takesLong(state, view);
-    const about = isLate ? `Waiting: ${phase.waitingFor}` : playing ? name : `Continue: ${name}`;
+    const about = isLate
+      ? `Waiting: ${phase.waitingFor}`
+      : !playing
+        ? `Continue: ${name}`
+        : state.commentary
+          ? 'Go on to the next sentence'
+          : name;
     // The phase may wait for something that a fault delays.
     const [remedy] = isLate ? remedies : [];
     return remedy
       ? { label: 'Fix it', about: remedy.about, busy: false, command: remedy.command }
-      : { label: 'Next phase', about, busy: playing };
+      : { label: 'Next phase', about, busy: playing && !state.commentary, skips: playing };
   }
   const [remedy] = remedies;
   // Splits and moves need placement and a quorum, so offer no next phase without them.
@@ -184,7 +191,8 @@ function inChallenge(state) {
  * @param {View} view
  * @returns {Action}
  */
-function nextFault({ commentary, phaseEndNs }, { nodes, shards, incidents, phase }) {
+function nextFault(state, { nodes, shards, incidents, phase }) {
+  const { commentary, phaseEndNs } = state;
   /** @type {(node: number, role: string) => Action} */
   const crash = (node, role) => {
     const about = `Crash ${nodes.find(({ id }) => id === node)?.name}, ${role}`;
@@ -194,27 +202,20 @@ function nextFault({ commentary, phaseEndNs }, { nodes, shards, incidents, phase
   const ofLeader = crash(first?.leader ?? nodes[0]?.id ?? 1, 'a leader');
   const faults = incidents.filter(({ atNs }) => atNs >= (phaseEndNs[4] ?? 0));
   if (faults.length === 0) return ofLeader;
-  const {
-    id: shard = 0,
-    name = '',
-    voters = [],
-  } = (commentary && phase.completed === 4 && moved) || {};
+  const { name = '', voters = [] } = (commentary && phase.completed === 4 && moved) || {};
   const last = Math.max(...voters);
   const crashes = faults.filter(
     ({ fault, node }) => fault.kind === 'crash' && node === last,
   ).length;
-  const spare = nodes.findLast(({ id }) => !voters.includes(id) && id !== first?.leader);
   if (voters.length === 2 && crashes === 0) return crash(last, 'one of only two replicas');
-  if (voters.length === 2 && spare) {
-    /** @type {Command} */
-    const command = { type: 'move', shard, voters: [...voters, spare.id], learners: [] };
+  const command = thirdReplicaOf(state);
+  if (command)
     return {
       label: 'Add a third replica',
-      about: `Put ${name} on ${spare.name} too`,
+      about: `Put ${name} on n${command.voters.at(-1)} too`,
       busy: false,
       command,
     };
-  }
   if (voters.length === 3 && crashes === 1) return crash(last, 'now one of three replicas');
   if (commentary && phase.completed === 4)
     return {
@@ -224,6 +225,27 @@ function nextFault({ commentary, phaseEndNs }, { nodes, shards, incidents, phase
       busy: false,
     };
   return { ...ofLeader, isEncore: true };
+}
+
+/**
+ * After the four phases, the move that gives a third voter to the new shard, if it has only two.
+ * @param {State} state
+ * @returns {Extract<Command, { type: 'move' }> | null}
+ */
+export function thirdReplicaOf({ view, commentary, sceneDetails }) {
+  const [first, moved] = view?.shards ?? [];
+  const isAtRest =
+    view?.phase.completed === 4 &&
+    commentary &&
+    !commentary.challenge &&
+    sceneDetails?.destinations.length === 0;
+  if (!isAtRest || moved?.voters.length !== 2 || moved.availability !== 'writable') return null;
+  const spare = view.nodes.findLast(
+    ({ id, status }) => status === 'up' && !moved.voters.includes(id) && id !== first?.leader,
+  );
+  return spare
+    ? { type: 'move', shard: moved.id, voters: [...moved.voters, spare.id], learners: [] }
+    : null;
 }
 
 /**

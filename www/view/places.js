@@ -1,7 +1,6 @@
-// Where each replica and its keys are drawn. A replica is as large as the range that it has applied itself, so one that
-// has not applied a split yet reaches into the next row.
+// Where each replica and its keys are drawn.
 
-import { COLUMNS, linesOf } from './rows.js';
+import { COLUMNS } from './rows.js';
 
 /** @import { Replica } from '../types.d.ts' */
 /** @import { Box, Geometry, Point } from './geometry.js' */
@@ -9,15 +8,16 @@ import { COLUMNS, linesOf } from './rows.js';
 
 /**
  * Cells of `w` × `h` in lines of `columns`. The cell `origin` is at `x`, `y`, but only `first` to `last` are drawn.
- * @typedef {Box & Span & { origin: number, columns: number }} Grid
+ * Cells with values have `nameH`, the room for the names of their keys.
+ * @typedef {Box & Span & { origin: number, columns: number, nameH?: number }} Grid
  */
 /**
- * A replica's chip, and its keys: `null` if there is no room for them.
+ * A replica's chip, and its keys: `null` if it has none.
  * @typedef {{ replica: Replica, row: number, box: Box, grid: Grid | null, isReceded: boolean }} Place
  */
 
-/** The smallest gap between two chips of a node. */
-const GAP = 3;
+/** The largest width of a cell with a value, and the least height at which the name of its key stands above it. */
+const [VALUE_WIDTH, NAMED_FROM] = [52, 31];
 
 /**
  * @param {Replica[]} replicas
@@ -27,68 +27,61 @@ const GAP = 3;
  * @returns {Place[]}
  */
 export function placesOf(replicas, geometry, cellOf, recedes) {
-  const { chipH, footH, lineH, size } = geometry;
   const rowOf = (/** @type {Replica} */ { shard }) => geometry.rowOf(shard);
-  /** For each node: the lower edge of its chips so far, and the last cell in them. */
-  /** @type {Map<number, { bottom: number, lastCell: number }>} */
-  const filled = new Map();
   return replicas
     .toSorted((a, b) => rowOf(a) - rowOf(b))
     .flatMap((replica) => {
       const { node, range } = replica;
       const row = rowOf(replica);
-      const ofRow = size.rows[row];
+      const ofRow = geometry.size.rows[row];
       if (!ofRow) return [];
-      const { bottom = 0, lastCell = -1 } = filled.get(node) ?? {};
+      // An empty replica shows the outline of its keys.
       const cells = range ? { first: cellOf(range[0]), last: cellOf(range[1]) } : ofRow;
-      // An empty replica shows the outline of its keys, unless another replica on its node still holds them.
-      const hasGrid = size.keyed && (range !== null || lastCell <= cells.first);
-      const corner = geometry.chip(node - 1, row);
-      if (lineH > 0) corner.y = Math.max(corner.y, bottom + GAP);
-      const h = chipH + (hasGrid ? footH + lineH * linesOf(cells) : 0);
-      filled.set(node, { bottom: corner.y + h, lastCell: range ? cells.last : lastCell });
-      const grid = hasGrid ? gridOf(cells, corner, row, geometry) : null;
-      const box = { ...corner, w: widthOf(cells, row, geometry), h };
-      return [{ replica, row, box, grid, isReceded: recedes(replica) }];
+      const grid = geometry.size.keyed ? gridOf(cells, node, row, geometry) : null;
+      return [
+        { replica, row, box: geometry.chip(node - 1, row), grid, isReceded: recedes(replica) },
+      ];
     });
 }
 
 /**
- * The width of a chip. On a phone, shards lie side by side, so it covers all those whose keys it holds.
+ * The cells of a replica: with their values, as a block, or as a strip.
  * @param {Span} cells
- * @param {number} row
- * @param {Geometry} geometry
- */
-function widthOf({ last }, row, { chipW, colW, turned, size }) {
-  const covered = turned ? size.rows.slice(row + 1).filter(({ first }) => first < last).length : 0;
-  return chipW + covered * colW;
-}
-
-/**
- * The cells of a chip, as a block or as a strip.
- * @param {Span} cells
- * @param {Point} corner of the chip
+ * @param {number} node
  * @param {number} row
  * @param {Geometry} geometry
  * @returns {Grid}
  */
-export function gridOf({ first, last }, corner, row, geometry) {
-  const { chipH, footH, lineH, turned, showsAllRows, size } = geometry;
-  const margin = turned ? 4 : 7;
-  const [x, y, width] = [
-    corner.x + margin,
-    corner.y + chipH,
-    widthOf({ first, last }, row, geometry) - 2 * margin,
+export function gridOf({ first, last }, node, row, geometry) {
+  const { showsAllRows, size, roomy } = geometry;
+  const [box, { chipH, keysH, lineH }, margin] = [
+    geometry.chip(node - 1, row),
+    geometry.row(row),
+    roomy ? 6 : 2,
   ];
+  const [x, y, width] = [box.x + margin, box.y + chipH, box.w - 2 * margin];
+  if (size.values > 0 && lineH > 0) {
+    const [w, nameH] = [Math.min(VALUE_WIDTH, width / size.values), lineH >= NAMED_FROM ? 13 : 0];
+    return {
+      first,
+      last,
+      origin: 0,
+      columns: size.values,
+      x,
+      y: y + nameH,
+      w,
+      h: lineH - nameH,
+      nameH,
+    };
+  }
   if (lineH > 0) {
     const origin = first - (first % COLUMNS);
     return { first, last, origin, columns: COLUMNS, x, y, w: width / COLUMNS, h: lineH };
   }
   // With few rows, a key has the same position in each of them. Otherwise a strip fills its chip.
-  const isToScale = showsAllRows && !turned;
-  const origin = isToScale ? 0 : first;
-  const columns = Math.max(last, isToScale ? (size.rows.at(-1)?.last ?? 0) : 0) - origin + 1;
-  return { first, last, origin, columns, x, y: y - 1, w: width / columns, h: footH * 0.75 };
+  const origin = showsAllRows ? 0 : first;
+  const columns = Math.max(last, showsAllRows ? (size.rows.at(-1)?.last ?? 0) : 0) - origin + 1;
+  return { first, last, origin, columns, x, y, w: width / columns, h: keysH - 3 };
 }
 
 /**

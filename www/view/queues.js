@@ -1,5 +1,5 @@
 // The queue of clients below each node. The first one is being served; the requests of the last ones are still in
-// flight. On a phone, all queues share a line below the nodes. Part of the scene.
+// flight. A client whose request is refused bounces, and tries again. Part of the scene.
 
 import {
   createSvg,
@@ -12,40 +12,17 @@ import {
   setPosition,
   setText,
 } from '../dom.js';
-import { hue } from '../format.js';
+import { count, hue, span } from '../format.js';
 import { svg } from '../vendor/lit-html.js';
+import { fitting, widthOf } from './measure.js';
 
-/** @import { Client, PendingRequest, State, View } from '../types.d.ts' */
-/** @import { Geometry } from './geometry.js' */
-
-/** Width of a letter, and of the margins beside a text. */
-const [LETTER, MARGINS] = [5.7, 18];
-/** The room for a label such as "at n1". */
-const LABEL_WIDTH = 43;
-
-/**
- * @param {string} words
- * @param {number} width
- */
-export function fits(words, width) {
-  return words.length * LETTER + MARGINS <= width;
-}
-
-/**
- * The clients that are waiting for a node, in queue order.
- * @param {View} view
- * @param {number} node
- */
-export function queueAt({ clients }, node) {
-  const rank = (/** @type {Client} */ { queuePosition }) =>
-    queuePosition ?? Number.POSITIVE_INFINITY;
-  return clients.filter((c) => c.target === node).sort((a, b) => rank(a) - rank(b) || a.id - b.id);
-}
+/** @import { Client, Focus, PendingRequest, State, View } from '../types.d.ts' */
+/** @import { Box, Geometry } from './geometry.js' */
 
 export class Queues {
   /** @param {SVGGElement} root */
   constructor(root) {
-    /** @type {Map<number, import('./geometry.js').Box>} */
+    /** @type {Map<number, Box & { node: number }>} */
     this.places = new Map();
     this.labels = root.appendChild(createSvg('g', {}));
     this.pills = new Keyed(
@@ -55,50 +32,95 @@ export class Queues {
     );
   }
 
-  /** @param {number} client */
-  boxOf(client) {
-    return this.places.get(client);
-  }
-
   /**
    * @param {View} view
    * @param {Geometry} geometry
    * @param {State} state
+   * @param {Focus | null} focus
    */
-  update(view, geometry, { selection, requests }) {
+  update(view, geometry, state, focus) {
+    const clients = geometry.hasQueues ? view.clients : [];
+    const before = this.places;
     this.places = new Map();
-    const { turned, hasLines, nodesBottom, clientH: size, width } = geometry;
-    // Many dots overlap, so that the line of a phone holds them all.
-    const queues = new Set(view.clients.flatMap(({ target }) => target ?? [])).size;
-    const clientStep = Math.min(
-      geometry.clientStep,
-      (width - (queues + 1) * LABEL_WIDTH) / view.clients.length,
-    );
-    const labels = [];
-    let x = 0;
-    for (const node of hasLines ? view.nodes : []) {
-      const queue = queueAt(view, node.id);
-      if (turned && queue.length > 0) {
-        const label = `${x === 0 ? 'clients ' : ''}at ${node.name}`;
-        x += label.length * LETTER + (x === 0 ? 6 : 14);
-        labels.push(
-          svg`<text class="soft" text-anchor="end" x=${x - 4} y=${nodesBottom + 14}>${label}</text>`,
-        );
-      }
-      queue.forEach(({ id }, i) => {
-        const inLine = { x: x + i * clientStep, y: nodesBottom + 1, w: size, h: size };
-        this.places.set(id, turned ? inLine : geometry.client(node.id - 1, i));
-      });
-      x += queue.length * clientStep;
-    }
-    renderSvg(labels, this.labels);
-    this.pills.update(geometry.hasLines ? view.clients : [], (pill, client) => {
-      const chosen = selection.kind === 'client' && selection.id === client.id;
-      const request = requests.find((it) => it.client === client.id);
-      pill.draw({ ...client, request }, view, geometry, this.places.get(client.id), chosen);
-      setAttribute(pill.text, 'visibility', turned && clientStep < size - 2 ? 'hidden' : null);
+    const isBusy = clients.some(({ pending }) => pending);
+    // Between two attempts or two requests, a client stays where it was.
+    const nodeOf = (/** @type {Client} */ { id, target, pending, ok }) =>
+      target ??
+      (pending || (isBusy && ok > 0)
+        ? (before.get(id)?.node ?? view.shards[0]?.lastLeader ?? 1)
+        : 0);
+    const rank = (/** @type {Client} */ { queuePosition, pending }) =>
+      queuePosition ?? clients.length + (pending ? 0 : 1);
+    const queues = geometry.size.order.map((node) => {
+      const queue = clients.filter((it) => nodeOf(it) === node).sort((a, b) => rank(a) - rank(b));
+      for (const [i, { id }] of queue.entries())
+        this.places.set(id, { ...geometry.client(node - 1, i), node });
+      return queue.length;
     });
+    this.pills.update(clients, (pill, client) => {
+      const isChosen = state.selection.kind === 'client' && state.selection.id === client.id;
+      const request = state.requests.find((it) => it.client === client.id);
+      pill.draw({ ...client, request }, view, geometry, this.places.get(client.id), isChosen);
+      pill.element.toggleAttribute('data-subject', focus?.rerouted?.[0] === client.id);
+    });
+    renderSvg(
+      clients.length > 0 ? drawLabels(queues, view, geometry, state, focus) : [],
+      this.labels,
+    );
   }
+}
+
+/**
+ * Beside each leader's queue, where a column is free: how long its clients wait. The first label also counts the
+ * answers, or tells of a refused route.
+ * @param {number[]} queues their lengths, from left to right
+ * @param {View} view
+ * @param {Geometry} geometry
+ * @param {State} state
+ * @param {Focus | null} focus
+ */
+function drawLabels(queues, view, geometry, { sceneDetails }, focus) {
+  const { order } = geometry.size;
+  const ledBy = (/** @type {number} */ node) =>
+    view.shards.filter((it) => it.leader === node && it.opsPerSecond > 0);
+  const isTaken = order.map((node, i) => Boolean(queues[i]) || ledBy(node).length > 0);
+  const [served = 0, lastNs = 0] = sceneDetails?.served ?? [];
+  // In slow motion, the age of the last answer tells a slow picture from a slow cluster.
+  const [answered, age] = [`${count(served)} answered`, `${span(view.timeNs - lastNs)} ago`];
+  const counts = [
+    `${count(served)} requests answered, the last one ${age}`,
+    `${answered}, last ${age}`,
+    answered,
+  ];
+  let totals = focus?.rerouted?.[1] ?? (served > 0 ? counts : []);
+  return order.map((node, i) => {
+    const side = [1, -1].find(
+      (by) => isTaken[i + by] === false && (by > 0 || isTaken.indexOf(true) === i),
+    );
+    if (!isTaken[i] || !side) return [];
+    const last = geometry.client(
+      node - 1,
+      Math.max(0, Math.min(geometry.dotsInLine, view.clients.length) - 1),
+    );
+    const next = order.find((_, at) => at > i && isTaken[at]);
+    const x = side > 0 ? last.x + last.w + 8 : geometry.card(node - 1).x - 6;
+    const room = side > 0 ? (next ? geometry.card(next - 1).x : geometry.width) - x - 2 : x;
+    const latencyNs = Math.max(0, ...ledBy(node).map((it) => it.latencyNs));
+    const at = `clients at ${view.nodes[node - 1]?.name}`;
+    const waits =
+      latencyNs > 0
+        ? [`${at}: latency ${span(latencyNs)}`, `latency ${span(latencyNs)}`, span(latencyNs)]
+        : [at];
+    const hasTwoLines = geometry.dotsInLine < view.clients.length;
+    const joined = totals.flatMap((total) => waits.slice(0, 2).map((wait) => `${wait} · ${total}`));
+    const lines = hasTwoLines ? [waits, totals] : [[...joined, ...totals, ...waits]];
+    const isSubject = Boolean(focus?.rerouted) && totals.length > 0;
+    totals = [];
+    return lines.map(
+      (wordings, line) =>
+        svg`<text class=${isSubject && line === lines.length - 1 ? '' : 'soft'} text-anchor=${side > 0 ? 'start' : 'end'} x=${x} y=${last.y + last.h / 2 + 4 + line * geometry.clientStep}>${fitting(wordings, room, 12)}</text>`,
+    );
+  });
 }
 
 class Pill {
@@ -109,8 +131,13 @@ class Pill {
     this.name = createSvg('tspan', { class: 'name' });
     this.what = createSvg('tspan', {});
     this.text = createSvg('text', {}, this.name, this.what);
-    this.element = createSvg('g', { role: 'button', tabindex: -1, 'data-pick': `client:${id}` });
-    this.element.append(this.tap, this.back, this.text);
+    this.element = createSvg('g', {
+      role: 'button',
+      tabindex: -1,
+      'data-pick': `client:${id}`,
+      'data-testid': 'client',
+    });
+    this.element.append(this.tap, createSvg('g', { class: 'body' }, this.back, this.text));
     /** @type {Geometry | null} */
     this.fitted = null;
   }
@@ -119,7 +146,7 @@ class Pill {
    * @param {Client & { request: PendingRequest | undefined }} client a user's application has its request only as text
    * @param {View} view
    * @param {Geometry} geometry
-   * @param {import('./geometry.js').Box | undefined} box none while it waits for nothing
+   * @param {Box | undefined} box none while it waits for nothing
    * @param {boolean} chosen
    */
   draw(client, view, geometry, box, chosen) {
@@ -132,30 +159,37 @@ class Pill {
     setAttribute(
       this.element,
       'class',
-      `client ${hue(shard?.id ?? null)} ${state}${chosen ? ' chosen' : ''}`,
+      `client ${hue(shard?.id ?? null)} ${state}${attempts > 1 ? ` retry-${attempts % 2}` : ''}${chosen ? ' chosen' : ''}`,
     );
-    setAttribute(this.element, 'aria-pressed', geometry.hasDots ? null : String(chosen));
+    setAttribute(this.element, 'aria-pressed', geometry.dotsInLine > 0 ? null : String(chosen));
     // An idle client is hidden.
     if (!box) return;
     if (this.fitted !== geometry) this.#fit(geometry, box);
     moveTo(this.element, box.x, box.y);
-    const wants = request ? ` ${request.verb}s key ${request.key}` : ` ${pending}`;
+    const wants = !pending
+      ? ' is done'
+      : request
+        ? ` ${request.verb}s key ${request.key}`
+        : ` ${pending}`;
     // There is no room for longer numbers.
-    const whole = attempts > 1 && attempts < 100 ? `${wants}, try ${attempts}` : wants;
+    const whole = pending && attempts > 1 && attempts < 100 ? `${wants}, try ${attempts}` : wants;
     const name = `client ${id}`;
-    const what = [whole, wants, ` ${pending}`].find((words) => fits(name + words, box.w)) ?? '';
-    setText(this.name, geometry.hasDots ? String(id) : name);
-    setText(this.what, geometry.hasDots ? '' : what);
+    const hasDots = geometry.dotsInLine > 0;
+    const room = box.w - 18 - widthOf(name, 12, true);
+    const retry = whole === wants ? [] : [whole, ` try ${attempts}`];
+    const what = hasDots ? '' : fitting([...retry, wants, ` ${pending}`], room, 12);
+    setText(this.name, hasDots ? String(id) : name);
+    setText(this.what, what);
     setName(this.element, '', name, ...(what ? [] : [whole.trim()]));
   }
 
   /**
    * @param {Geometry} geometry
-   * @param {import('./geometry.js').Box} box
+   * @param {Box} box
    */
   #fit(geometry, { w, h }) {
     this.fitted = geometry;
-    const { hasDots, clientStep } = geometry;
+    const [hasDots, { clientStep }] = [geometry.dotsInLine > 0, geometry];
     setBox(this.tap, { x: 0, y: (h - clientStep) / 2, w, h: clientStep });
     setBox(this.back, { x: 0.5, y: 0.5, w: w - 1, h: h - 1 });
     // A dot is too small to click.

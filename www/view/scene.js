@@ -1,18 +1,22 @@
-// The scene: the cluster as one SVG, with a layer each for the keys, the nodes, their replicas, the messages between
-// them and the queued clients. Owns its size, its scrolling, and what a click selects or toggles.
+// The scene: the cluster as one SVG, with a layer each for the keys, the nodes, their replicas and logs, the messages and
+// the clients. The story, the lessons and other applications all use it. Owns its size, its scrolling, and what a click
+// selects or toggles.
 
 import { createSvg, renderSvg } from '../dom.js';
 import { hue } from '../format.js';
 import { selectionFor } from '../selection.js';
 import { Blocks } from './blocks.js';
-import { Cards } from './cards.js';
+import { Cards, drawnLinks } from './cards.js';
 import { Chips } from './chips.js';
-import { CloseUps } from './close-up.js';
+import { drawClientBox } from './client-box.js';
+import { handleKeyOf } from './cut.js';
 import { Geometry } from './geometry.js';
-import { boardOf, closeUpOf, headlineOf } from './headline.js';
+import { focusOf, headlineOf } from './headline.js';
 import { KeySpace } from './keyspace.js';
+import { drawLabels } from './labels.js';
+import { endOfLog, OpenLog } from './log-rows.js';
 import { Messages } from './messages.js';
-import { Notes } from './notes.js';
+import { drawNotes } from './notes.js';
 import { placesOf } from './places.js';
 import { Queues } from './queues.js';
 import { cellFinder, rowsOf } from './rows.js';
@@ -22,13 +26,17 @@ import { Targets } from './targets.js';
 import { drawDistance, drawWalls } from './walls.js';
 
 /** @import { Store } from '../state.js' */
-/** @import { Replica, SceneDetails, State, View } from '../types.d.ts' */
+/** @import { Focus, LogRows, Replica, State, View } from '../types.d.ts' */
 
 const HUES = 8;
 /** How far the handle of the cut reaches below the keys. */
 const HANDLE_HEIGHT = 14;
 /** Lecture view scales up a scene that is larger than this, so that its text reaches 20 px on a projector. */
 const [LECTURE_WIDTH, LECTURE_HEIGHT] = [732, 250];
+/** A lesson has few things to show, so its scene grows beyond this size. */
+const [LESSON_WIDTH, LESSON_HEIGHT] = [880, 520];
+/** With more shards, there is no room to open the log of one. */
+const SHARDS_WITH_LOG_MAX = 3;
 /** The highest speed (virtual seconds per real second) at which elements are animated. */
 const GLIDE = 1;
 
@@ -41,62 +49,39 @@ export class Scene {
   constructor(root, store, toggle) {
     this.root = root;
     this.store = store;
-    const layer = (/** @type {string} */ name) => createSvg('g', { class: `layer-${name}` });
-    const [cards, arcs, chips, dots] = ['cards', 'arcs', 'chips', 'dots'].map(layer);
-    const [cover, flows, keys, heads, links] = ['cover', 'flows', 'keys', 'heads', 'links'].map(
-      layer,
-    );
-    const [queues, notes] = ['lines', 'notes'].map(layer);
-    const [blocks, snapshots, parcels] = [layer('blocks'), layer('snapshots'), layer('parcels')];
-    // The chips and the close-up say the same in words.
-    for (const pictures of [blocks, snapshots, parcels])
-      pictures.setAttribute('aria-hidden', 'true');
-    this.walls = layer('walls');
-    // Exported pictures leave invitations out.
-    const [vacancies, targets] = [layer('vacancies invitation'), layer('targets invitation')];
-    this.targets = new Targets(vacancies, targets);
     this.surface = createSvg(
       'svg',
       { role: 'group', 'aria-label': 'Keys, nodes, replicas, messages and clients' },
       definitions(),
-      .../** @type {SVGGElement[]} */ ([
-        cards,
-        vacancies,
-        arcs,
-        chips,
-        blocks,
-        dots,
-        snapshots,
-        targets,
-        cover,
-        flows,
-        keys,
-        links,
-        heads,
-        this.walls,
-        queues,
-        notes,
-        parcels,
-      ]),
     );
+    /** Adds a layer above the earlier ones. @type {(name: string, isMute?: boolean) => SVGGElement} */
+    const layer = (name, isMute = false) =>
+      this.surface.appendChild(
+        createSvg('g', { class: `layer-${name}`, 'aria-hidden': `${isMute}` }),
+      );
+    // Exported pictures leave invitations out. Mute layers repeat what the chips and the headline say.
+    const [cards, vacancies, arcs] = [layer('cards'), layer('vacancies invitation'), layer('arcs')];
+    this.chips = new Chips(layer('chips'));
+    this.blocks = new Blocks(layer('blocks', true));
+    const log = layer('log');
+    this.client = layer('client');
+    this.messages = new Messages(arcs, layer('dots'));
+    this.snapshots = new Snapshots(layer('snapshots', true));
+    this.targets = new Targets(vacancies, layer('targets invitation'));
+    this.cover = layer('cover').appendChild(createSvg('path'));
+    const flows = layer('flows');
+    this.keys = new KeySpace(layer('keys'), flows);
+    this.cards = new Cards(cards, layer('links'), layer('heads'));
+    this.walls = layer('walls');
+    this.log = new OpenLog(log, layer('bands'));
+    this.queues = new Queues(layer('lines'));
+    this.notes = layer('notes');
+    this.parcels = layer('parcels', true);
     // Only the stage scrolls; the selection's toolbar floats above it.
     this.stage = document.createElement('div');
     this.stage.className = 'stage';
     this.stage.append(this.surface);
     root.prepend(this.stage);
-    const g = (/** @type {SVGGElement | undefined} */ element) =>
-      /** @type {SVGGElement} */ (element);
-    this.cover = createSvg('path');
-    g(cover).append(this.cover);
-    this.keys = new KeySpace(g(keys), g(flows));
-    this.cards = new Cards(g(cards), g(links), g(heads));
-    this.chips = new Chips(g(chips));
-    this.blocks = new Blocks(blocks);
-    this.snapshots = new Snapshots(snapshots);
-    this.closeUps = new CloseUps(this.stage, parcels);
-    this.queues = new Queues(g(queues));
-    this.notes = new Notes(g(notes));
-    this.messages = new Messages(g(arcs), g(dots));
     /** @type {Geometry | null} */
     this.geometry = null;
     /** @type {unknown[]} */
@@ -114,6 +99,7 @@ export class Scene {
     this.shape = '';
     /** The run that was drawn last. */
     this.runId = 0;
+    this.headlineId = '';
     /** Cached, because reading it from the DOM forces a layout. */
     this.scroll = { x: 0, y: 0 };
     /** In the units of the picture: pixels of the page, divided by `zoom`. */
@@ -139,29 +125,42 @@ export class Scene {
 
   /** @param {State} state */
   update(state) {
-    const { view, sceneDetails, selection, isDetailed, isLecture } = state;
-    this.#zoom(isLecture);
-    this.stage.hidden = boardOf(state) !== null;
-    if (this.stage.hidden) this.root.classList.remove('focused');
-    if (this.stage.hidden || !view || this.size.width === 0 || (state.still && state.playing))
+    const { view, sceneDetails, selection, isDetailed } = state;
+    const headlineId = headlineOf(state)?.id ?? '';
+    this.#zoom(state);
+    if (
+      !view ||
+      this.size.width === 0 ||
+      (state.still && state.playing && headlineId === this.headlineId)
+    )
       return;
-    const closeUp = closeUpOf(state);
-    const geometry = this.#fit(view, sceneDetails, closeUp !== null);
-    const still = !state.playing;
+    this.headlineId = headlineId;
+    const focus = focusOf(state);
+    const log = logOf(focus, state, view);
+    const geometry = this.#fit(view, state, focus, log);
+    const still = !state.playing && !state.isServing;
     this.root.classList.toggle('paused', still);
     this.root.classList.toggle('arrows', isDetailed && (still || state.reducedMotion));
-    this.root.classList.toggle('focused', closeUp !== null);
     const isFaster = state.playing && state.speed > GLIDE;
     this.root.classList.toggle('faster', isFaster);
     const isRowVisible = this.#isRowVisible(geometry);
     const detail = isDetailed ? 'numbers' : 'task';
-    const seen = [view, geometry, selection, state.playing, detail, closeUp, state.dragged];
+    const seen = [
+      view,
+      geometry,
+      selection,
+      state.playing,
+      detail,
+      focus,
+      state.dragged,
+      state.cutKey,
+    ];
     // Between two views, only messages move.
     if (seen.some((item, i) => item !== this.seen[i])) {
       this.seen = seen;
       this.keys.update(view, geometry, state);
       const { sides = [], unabsorbed = [], farLatencyNs = 0 } = sceneDetails ?? {};
-      this.cards.update(view, geometry, selection, isDetailed, sceneDetails);
+      this.cards.update(view, geometry, state);
       renderSvg(
         [drawWalls(view, sides, geometry), drawDistance(farLatencyNs, geometry)],
         this.walls,
@@ -171,9 +170,14 @@ export class Scene {
         replicas,
         geometry,
         cellFinder(view, sceneDetails),
-        recedingIn(state),
+        recedingIn(focus, state),
       );
-      this.chips.update(view, places, geometry, { selection, isRowVisible, detail });
+      this.chips.update(view, places, geometry, {
+        selection,
+        isRowVisible,
+        detail,
+        remarks: focus?.remarks ?? [],
+      });
       this.root.classList.toggle('dragging', state.dragged !== null);
       this.root.classList.toggle('movable', state.commands.includes('move'));
       const animates =
@@ -186,22 +190,29 @@ export class Scene {
         animates,
       );
       this.targets.update(view, geometry, state);
-      this.queues.update(view, geometry, state);
-      this.closeUps.update(closeUp, geometry, this.zoom);
-      this.notes.update(view, geometry, state);
+      this.log.update(log, focus?.quorums ?? [], view, geometry);
+      this.queues.update(view, geometry, state, focus);
+      renderSvg(
+        drawClientBox(state.commentary?.client ?? null, geometry, selection.kind === 'client'),
+        this.client,
+      );
+      renderSvg(drawNotes(view, geometry, state), this.notes);
     }
     this.messages.update(state, view, geometry, isRowVisible);
     this.snapshots.update(state, view, geometry);
-    this.closeUps.moveMessages(closeUp, state, geometry);
+    drawLabels(focus, state, view, geometry, this.parcels);
   }
 
   /**
    * @param {View} view
-   * @param {SceneDetails | null} details
-   * @param {boolean} hasCloseUp
+   * @param {State} state
+   * @param {Focus | null} focus
+   * @param {LogRows | null} log
    * @returns {Geometry}
    */
-  #fit(view, details, hasCloseUp) {
+  #fit(view, state, focus, log) {
+    const details = state.sceneDetails;
+    const hasClient = Boolean(state.commentary?.client) && !state.isDetailed;
     const { width, height } = this.size;
     const keyed = hasKeys();
     // The nodes on each side of a partition move together.
@@ -215,47 +226,54 @@ export class Scene {
       nodes: view.nodes.length,
       order: bySide.length > 0 ? bySide : [...new Set([...near, ...farNodes])],
       far: near.length > 0 ? view.nodes.length - near.length : 0,
-      rows: rowsOf(view, details),
+      rows: rowsOf(view, details, log ? (focus?.shards ?? []) : []),
       hasSleeping: view.sleepingRanges.length > 0,
-      clients: view.clients.length,
+      values: details?.showsValues ? view.keySpace.last - view.keySpace.first + 1 : 0,
+      logShard: log?.shard ?? 0,
+      entries: hasClient || !keyed ? 5 : 4,
+      hasLabels: focus !== null && log !== null,
+      clients: hasClient ? 0 : view.clients.length,
+      hasClient,
+      hasBar: keyed && !isLesson(state),
+      hasHandle: handleKeyOf(state) !== null,
       hasGauges: Boolean(details?.busyMs.length),
-      hasCloseUp,
+      hasLinks: drawnLinks(view, details?.sides ?? []).length > 0,
+      hasWalls: bySide.length > 0,
     };
-    const shape = JSON.stringify(size);
+    const shape = JSON.stringify([size, this.zoom]);
     if (this.geometry && shape === this.shape) return this.geometry;
     // Replicas glide when a shard is added or removed, but not when the window is resized.
     const resized = this.geometry?.size.width !== width || this.geometry?.size.height !== height;
     this.root.classList.toggle('no-ease', resized);
     this.shape = shape;
     this.geometry = new Geometry(size);
-    const { top, nodesBottom, turned, pinsNodes } = this.geometry;
-    const [wide, tall] = [Math.round(this.geometry.width), Math.round(this.geometry.height)];
+    // In a short window, an open log takes the place of the key bar.
+    if (this.geometry.height > height && log && !size.hasHandle)
+      this.geometry = new Geometry({ ...size, hasBar: false });
+    const { top, nodesBottom, pinsNodes, font } = this.geometry;
+    this.surface.style.setProperty('--title', `${font.title}px`);
+    this.surface.style.setProperty('--small', `${font.small}px`);
+    const [wide, tall] = [Math.round(this.geometry.width), Math.floor(this.geometry.height)];
     this.surface.setAttribute('viewBox', `0 0 ${wide} ${tall}`);
     this.surface.setAttribute('width', String(wide * this.zoom));
     this.surface.setAttribute('height', String(tall * this.zoom));
     // Rows that scroll pass behind the keys and the clients.
     const cover = `M0 0H${wide}V${top}H0zM0 ${nodesBottom + 1}H${wide}V${height}H0z`;
     this.cover.setAttribute('d', pinsNodes ? cover : '');
-    this.root.classList.toggle('wide', wide > width);
-    this.root.classList.toggle('turned', turned);
-    // An application without key ranges has no key bar.
     for (const layer of [this.keys.root, this.keys.flowRoot])
-      layer.toggleAttribute('hidden', !keyed);
+      layer.toggleAttribute('hidden', !this.geometry.size.hasBar);
     this.#pin();
     return this.geometry;
   }
 
-  /** The offset that keeps pinned layers in view while the scene scrolls. */
-  get pinned() {
-    const { turned = false, pinsNodes = false } = this.geometry ?? {};
-    return { x: turned ? this.scroll.x : 0, y: pinsNodes ? this.scroll.y : 0 };
+  /** The offset that keeps pinned layers in view while the rows scroll. */
+  get pinnedY() {
+    return this.geometry?.pinsNodes ? this.scroll.y : 0;
   }
 
   #pin() {
-    const { x, y } = this.pinned;
-    this.root.classList.toggle('scrolled', x + y > 0);
-    this.root.style.setProperty('--pinned-x', `${x}px`);
-    this.root.style.setProperty('--pinned-y', `${y}px`);
+    this.root.classList.toggle('scrolled', this.pinnedY > 0);
+    this.root.style.setProperty('--pinned-y', `${this.pinnedY}px`);
     const isCut = (this.geometry?.height ?? 0) > this.size.height + this.scroll.y + 1;
     this.root.classList.toggle('cut', isCut);
   }
@@ -266,20 +284,14 @@ export class Scene {
    * @returns {(row: number) => boolean}
    */
   #isRowVisible(geometry) {
-    const { width, height } = this.size;
-    const areFew = geometry.turned ? geometry.width <= width : !geometry.pinsNodes;
-    if (areFew || geometry !== this.laidOut) {
+    if (!geometry.pinsNodes || geometry !== this.laidOut) {
       this.laidOut = geometry;
       return () => true;
     }
     // One extra row on either side, so that none is empty when it scrolls into view.
-    const { scroll } = this;
-    const { colW, rowH } = geometry;
-    return (shard) => {
-      const { x, y } = geometry.chip(0, shard);
-      return geometry.turned
-        ? x + 2 * colW > scroll.x && x < scroll.x + width + colW
-        : y + 2 * rowH > scroll.y && y < scroll.y + height + rowH;
+    return (row) => {
+      const { y, h } = geometry.row(row);
+      return y + 3 * h > this.scroll.y && y < this.scroll.y + this.size.height + 2 * h;
     };
   }
 
@@ -301,9 +313,14 @@ export class Scene {
 
   /** The position of the key bar on the page, for the slider that overlays it. */
   barPosition() {
-    const { geometry, scroll, pinned, zoom } = this;
-    const { y = 0, h = 0 } = geometry?.bar ?? {};
-    return { top: (y - scroll.y + pinned.y) * zoom, height: h * zoom };
+    const { geometry, scroll, pinnedY, zoom } = this;
+    const { x = 0, y = 0, w = 0, h = 0 } = geometry?.bar ?? {};
+    return {
+      left: (x - scroll.x) * zoom,
+      top: (y - scroll.y + pinnedY) * zoom,
+      width: w * zoom,
+      height: h * zoom,
+    };
   }
 
   /**
@@ -313,11 +330,11 @@ export class Scene {
    * @returns {{ x: number, y: number, below: boolean }}
    */
   toolsPosition(view, { kind, id, node, key }) {
-    const { geometry, scroll, pinned, zoom } = this;
+    const { geometry, scroll, pinnedY, zoom } = this;
     if (!geometry) return { x: 0, y: 0, below: true };
     const onPage = (/** @type {import('./geometry.js').Point} */ { x, y }, isPinned = true) => ({
-      x: (x - scroll.x + (isPinned ? pinned.x : 0)) * zoom,
-      y: (y - scroll.y + (isPinned ? pinned.y : 0)) * zoom,
+      x: (x - scroll.x) * zoom,
+      y: (y - scroll.y + (isPinned ? pinnedY : 0)) * zoom,
       below: false,
     });
     if (kind === 'shard' && key) {
@@ -329,13 +346,11 @@ export class Scene {
       };
     }
     if (kind === 'client') {
-      const box = this.queues.boxOf(id);
+      const box = geometry.clientBox ?? this.queues.places.get(id);
       if (box) return onPage(box);
     }
     const shard = kind === 'place' ? id : (view.replicas.find((r) => r.id === id)?.shard ?? 0);
     const row = geometry.rowOf(shard);
-    // On a phone, the targets of a replica are above and below it.
-    if (kind === 'replica' && geometry.turned) return { x: 0, y: 0, below: false };
     if ((kind === 'replica' || kind === 'place') && row >= 0)
       return onPage(geometry.chip(node - 1, row), false);
     return onPage(geometry.card(Math.max(0, node - 1)));
@@ -346,15 +361,18 @@ export class Scene {
     if (!entry) return;
     const { width, height } = entry.contentRect;
     this.stageSize = { width, height };
-    this.#zoom(this.store.state.isLecture);
+    this.#zoom(this.store.state);
     this.store.changed();
   }
 
-  /** @param {boolean} isLecture */
-  #zoom(isLecture) {
+  /** @param {State} state */
+  #zoom(state) {
     const { width, height } = this.stageSize;
-    const scale = Math.min(width / LECTURE_WIDTH, height / LECTURE_HEIGHT);
-    this.zoom = isLecture ? Math.max(1, scale) : 1;
+    const [fairWidth, fairHeight] = state.isLecture
+      ? [LECTURE_WIDTH, LECTURE_HEIGHT]
+      : [LESSON_WIDTH, LESSON_HEIGHT];
+    const grows = state.isLecture || isLesson(state);
+    this.zoom = grows ? Math.max(1, Math.min(width / fairWidth, height / fairHeight)) : 1;
     this.size.width = Math.floor(width / this.zoom);
     this.size.height = Math.floor(height / this.zoom);
   }
@@ -370,7 +388,8 @@ export class Scene {
     const pick = target?.closest('[data-pick]')?.getAttribute('data-pick') ?? 'none:0';
     const next = selectionFor(view, pick);
     if (next.selection?.kind === 'shard') {
-      const key = keyAt(view, x / Math.max(1, this.stageSize.width));
+      const { x: left = 0, w = 1 } = this.geometry?.bar ?? {};
+      const key = keyAt(view, (x / this.zoom - left) / w);
       const shard = view.shards.find(({ id }) => id === next.selection?.id);
       if (shard && key > shard.first && key <= shard.last) next.selection.key = key;
     }
@@ -379,17 +398,38 @@ export class Scene {
 }
 
 /**
+ * Whether the scene shows every value and request. It then needs no bar of keys.
+ * @param {State} state
+ */
+function isLesson({ commentary, sceneDetails, isDetailed }) {
+  return Boolean(commentary?.client && sceneDetails?.showsValues) && !isDetailed;
+}
+
+/**
+ * The log that is open. Without a narrator, that is the log of a single group, or of a single shard with a fault.
+ * @param {Focus | null} focus
+ * @param {State} state
+ * @param {View} view
+ */
+function logOf(focus, { commentary, isDetailed }, view) {
+  const { shards, sleepingRanges, incidents } = view;
+  if (shards.length > SHARDS_WITH_LOG_MAX || sleepingRanges.length > 0) return null;
+  if (commentary)
+    return shards.some(({ id }) => id === focus?.log?.shard) ? (focus?.log ?? null) : null;
+  const matters = !hasKeys() || incidents.some(({ endedNs }) => endedNs === null);
+  return shards.length === 1 && matters && !isDetailed ? endOfLog(view) : null;
+}
+
+/**
  * Which replicas have no part in the subject of the headline.
+ * @param {Focus | null} focus
  * @param {State} state
  * @returns {(replica: Replica) => boolean}
  */
-function recedingIn(state) {
-  const [shards, headline] = [closeUpOf(state)?.shards, headlineOf(state)];
-  if (!shards) return () => false;
-  const isAmong = (/** @type {number} */ id, /** @type {number[]} */ ids = []) =>
-    ids.length === 0 || ids.includes(id);
-  return ({ shard, node }) =>
-    !isAmong(node, headline?.nodes) || !(isAmong(shard, shards) || shard === headline?.shard);
+function recedingIn(focus, state) {
+  const shards = focus?.shards ?? [];
+  const own = headlineOf(state)?.shard;
+  return ({ shard }) => shards.length > 0 && !shards.includes(shard) && shard !== own;
 }
 
 /** Shapes that others refer to: the hatch of a node that is down, the disc that a learner fills, and the gradients of the shards. */

@@ -5,7 +5,6 @@ import { createSvg, Keyed, moveTo, setAttribute, setBox } from '../dom.js';
 import { hue } from '../format.js';
 import { Cells } from './cells.js';
 import { flightsOf } from './flights.js';
-import { along } from './geometry.js';
 import { progressOf } from './messages.js';
 import { cornerOf, gridOf } from './places.js';
 import { cellFinder } from './rows.js';
@@ -15,7 +14,7 @@ import { cellFinder } from './rows.js';
 /** @import { Geometry } from './geometry.js' */
 
 /** The margin of the frame around the keys. */
-const MARGIN = 4;
+const MARGIN = 2;
 
 export class Snapshots {
   /** @param {SVGGElement} root */
@@ -38,16 +37,13 @@ export class Snapshots {
     this.copies.update(flights, (copy, { keys, message }) => {
       const row = geometry.rowOf(message.shard);
       const cells = { first: cellOf(keys.block.first), last: cellOf(keys.block.last) };
-      const gridOn = (/** @type {number} */ node) =>
-        gridOf(cells, geometry.chip(node - 1, row), row, geometry);
+      const gridOn = (/** @type {number} */ node) => gridOf(cells, node, row, geometry);
       const [from, to] = [gridOn(keys.from), gridOn(keys.to)];
-      // The curve lifts the copy off the replicas that it passes.
-      const [left, up] = geometry.turned ? [geometry.colW / 2, 0] : [0, geometry.rowH * 1.6];
-      const bend = { x: (from.x + to.x) / 2 - left, y: (from.y + to.y) / 2 - up };
-      const { x, y } = along({ from, bend, to }, progressOf(message, state));
+      // It passes over other keys, and over no text.
+      const x = from.x + (to.x - from.x) * progressOf(message, state);
       setAttribute(copy.element, 'class', `snapshot-copy ${hue(message.shard)}`);
       copy.draw(to, keys.block.cells);
-      moveTo(copy.element, x, y);
+      moveTo(copy.element, x, to.y + 1);
     });
   }
 }

@@ -90,16 +90,20 @@ export class Story {
     );
     // Until its first sentence, a scenario's question is the headline itself.
     const challenge = state.commentary?.challenge;
+    // A narrow window has no other place for the goal.
+    const task =
+      HAS_COLUMN.matches || headline.topic === 'goal'
+        ? challenge?.title
+        : challenge?.goal.replaceAll('**', '');
     const isChanged = state.commentary?.lesson && !state.commentary.followsLesson;
     setText(
       this.question,
-      (view.scenario?.title ?? challenge?.title ?? '') + (isChanged ? ' (with your changes)' : ''),
+      (view.scenario?.title ?? task ?? '') + (isChanged ? ' (with your changes)' : ''),
     );
     this.question.classList.toggle('repeated', index < 0 && !challenge);
-    render(emphasize(details, view), this.more);
+    render(fresh(details, emphasize(details, view)), this.more);
     setAttribute(this.headline, 'data-caption', id);
-    const words = emphasize(text, view);
-    render(text.length > LONG ? html`<span class="long">${words}</span>` : words, this.headline);
+    render(fresh(text, emphasize(text, view), text.length > LONG ? 'long' : ''), this.headline);
     render(drawNames(headline, view), this.facts);
     // A statement changes with time, and the list must not contradict the headline.
     const current = captions.map((caption) => (caption.id === id ? { ...caption, text } : caption));
@@ -136,7 +140,7 @@ export class Story {
           aria-current=${isShown ? 'step' : nothing}
           tabindex=${isShown ? 0 : -1}
           @click=${follow}
-        >${text.replaceAll('**', '')}</a></li>`;
+        >${fresh(text, protect(text.replaceAll('**', '')))}</a></li>`;
     };
     render(
       repeat(section, ({ id }) => id, link),
@@ -260,9 +264,9 @@ function drawPhase(button, phase, name, { phase: { completed, running, costs } }
  * @param {Caption} caption
  * @param {View} view
  */
-export function drawNames({ call, tikv }, { openraft, scenario }) {
+export function drawNames({ call, callItem = '', tikv }, { openraft, scenario }) {
   const property = scenario?.property;
-  return html`${call ? drawCall(call, openraft) : nothing}
+  return html`${call ? drawCall(call, callItem, openraft) : nothing}
     ${tikv ? html`<span class="soft">TiKV: ${tikv}</span>` : nothing}
     ${property ? html`<span class="soft">Checked throughout the run: ${property}</span>` : nothing}`;
 }
@@ -270,14 +274,39 @@ export function drawNames({ call, tikv }, { openraft, scenario }) {
 /**
  * The OpenRaft call behind a caption, as a link to a search in its documentation.
  * @param {string} call
+ * @param {string} name its item in that documentation
  * @param {string} version the exact one that runs here
  */
-function drawCall(call, version) {
-  const name = /[A-Z]\w+::\w+/.exec(call)?.[0] ?? [...call.matchAll(/\.([a-z_]+)/g)].at(-1)?.[1];
-  if (!name || !version) return html`<code>${call}</code>`;
+function drawCall(call, name, version) {
+  if (!name || !version) return html`<code translate="no">${call}</code>`;
   const href = `https://docs.rs/openraft/${version}/openraft/?search=${encodeURIComponent(name)}`;
   const title = `${name} in the documentation of OpenRaft ${version}, in another tab`;
-  return html`<span><span class="soft">OpenRaft:</span> <a href=${href} title=${title} target="_blank" rel="noreferrer"><code>${call}</code></a></span>`;
+  return html`<span><span class="soft">OpenRaft:</span> <a href=${href} title=${title} target="_blank" rel="noreferrer"><code translate="no">${call}</code></a></span>`;
+}
+
+/**
+ * Gives each sentence an element of its own. A browser's translation rearranges the old one's content.
+ * @param {string} text
+ * @param {unknown} content
+ */
+export function fresh(text, content, look = '') {
+  return repeat(
+    [text],
+    (key) => key,
+    () => html`<span class=${look || nothing}>${content}</span>`,
+  );
+}
+
+/**
+ * Keeps names from being translated, and ranges from being broken.
+ * @param {string} text
+ */
+function protect(text) {
+  return text
+    .split(/\b(\d+–\d+|n\d+|shard_\w+)\b/)
+    .map((part, i) =>
+      i % 2 === 0 ? part : html`<span class="unbroken" translate="no">${part}</span>`,
+    );
 }
 
 /**
@@ -287,12 +316,11 @@ function drawCall(call, version) {
  * @param {View} view
  */
 export function emphasize(text, { shards }) {
-  return text.split(/(\*\*[^*]+\*\*|\d+–\d+)/).map((part) => {
-    if (/^\d+–\d+$/.test(part)) return html`<span class="unbroken">${part}</span>`;
-    if (!part.startsWith('**')) return part;
+  return text.split(/(\*\*[^*]+\*\*)/).map((part, i) => {
+    if (i % 2 === 0) return protect(part);
     const words = part.slice(2, -2);
     const named = shards.find(({ name, leader }) => words === name || words === `n${leader}`);
     const shard = shards.length === 1 ? shards[0] : named;
-    return html`<strong class=${shard ? hue(shard.id) : nothing}>${words}</strong>`;
+    return html`<strong class=${shard ? hue(shard.id) : nothing}>${protect(words)}</strong>`;
   });
 }

@@ -6,7 +6,8 @@ import { hue, nodeName } from '../format.js';
 import { heldPieces, moveOf } from '../moves.js';
 import { repeat, svg } from '../vendor/lit-html.js';
 import { CROWN } from './chips.js';
-import { fits } from './queues.js';
+import { fitting } from './measure.js';
+import { thirdReplicaOf } from './next-action.js';
 
 /** @import { Move } from '../moves.js' */
 /** @import { State, View } from '../types.d.ts' */
@@ -35,10 +36,9 @@ export class Targets {
     const [held] = pieces;
     const isEmpty = (/** @type {number} */ shard, /** @type {number} */ node) =>
       !view.replicas.some((it) => it.shard === shard && it.node === node);
-    const boxOf = (/** @type {number} */ shard, /** @type {number} */ node) => {
-      const row = geometry.rowOf(shard);
-      return { ...geometry.chip(node - 1, row), w: geometry.chipW, h: geometry.heightOf(row) };
-    };
+    const boxOf = (/** @type {number} */ shard, /** @type {number} */ node) =>
+      geometry.chip(node - 1, geometry.rowOf(shard));
+    const third = thirdReplicaOf(state);
     const offersPlaces = !held && geometry.showsAllRows && state.commands.includes('move');
     const places = (offersPlaces ? view.shards : []).flatMap((shard) =>
       view.nodes
@@ -52,7 +52,10 @@ export class Targets {
       repeat(
         places,
         ({ shard, node }) => `${shard.id}-${node}`,
-        ({ shard, node }) => drawPlace(shard, node, boxOf(shard.id, node), state),
+        ({ shard, node }) =>
+          third?.shard === shard.id && third.voters.at(-1) === node
+            ? drawOffer(shard, node, boxOf(shard.id, node), geometry)
+            : drawPlace(shard, node, boxOf(shard.id, node), state),
       ),
       this.placeRoot,
     );
@@ -87,7 +90,32 @@ function drawPlace({ id, name }, node, box, { selection }) {
   const words = 'Add a replica';
   return svg`<g class="vacancy ${hue(id)}" role="button" tabindex="-1" data-pick="place:${id}-${node}"
     aria-label="${words} of ${name} on ${nodeName(node)}" aria-pressed=${isSelected}>
-    ${drawBox(box, fits(words, box.w) ? words : '+')}
+    ${drawBox(box, fitting([words, '+'], box.w - 8, 12))}
+  </g>`;
+}
+
+/**
+ * Says that a shard with two voters survives no crash, and adds a third one on a click.
+ * @param {import('../types.d.ts').Shard} shard
+ * @param {number} node
+ * @param {Box} box
+ * @param {Geometry} geometry
+ */
+function drawOffer({ id, name }, node, { x, y, w, h }, { font }) {
+  const fit = (/** @type {string[]} */ ...wordings) => fitting(wordings, w - 2, font.small);
+  const warning = fit(
+    'Two replicas survive no crash.',
+    'Two survive no crash.',
+    ...(h < 38 ? ['No crash allowed.', 'No spare.'] : []),
+  );
+  const lines = [
+    ...(warning ? [warning] : [fit('Two survive', '2 survive'), 'no crash.']),
+    fit('+ Add a third', '+ third'),
+  ];
+  const top = y + h / 2 + 4 - (lines.length - 1) * (font.small / 2 + 0.5);
+  return svg`<g class="offer ${hue(id)}" role="button" tabindex="-1" data-target=${node} aria-label="${lines.join(' ')} replica of ${name} on ${nodeName(node)}">
+    <rect rx="8" x=${x} y=${y} width=${w} height=${h}></rect>
+    ${lines.map((line, i) => svg`<text class="small" x=${x + w / 2} y=${top + i * (font.small + 1)} text-anchor="middle">${line}</text> `)}
   </g>`;
 }
 
@@ -98,7 +126,7 @@ function drawPlace({ id, name }, node, box, { selection }) {
  * @param {boolean} isDragging
  */
 function drawTarget({ command, label, text }, node, box, isDragging) {
-  const words = fits(label, box.w) ? label : command ? '→' : '✕';
+  const words = fitting([label, command ? '→' : '✕'], box.w - 6, 12, true);
   if (!command)
     return svg`<g class="obstacle" role="img" aria-label=${text}>${drawBox(box, words)}</g>`;
   const isCrown = command.type === 'transfer_leader';

@@ -1,5 +1,5 @@
 // The scale of the timeline and of the branches below it. Phases 2 to 4 take less than a tenth of a second each, so
-// they are stretched.
+// they are stretched. A long wait after a phase is condensed.
 
 /** @import { Mark, State } from '../types.d.ts' */
 
@@ -14,6 +14,8 @@
 export const STRETCH = 10;
 /** A phase that takes longer is waiting for something, and that time is not stretched. */
 const STRETCHED_MAX_NS = 200e6;
+/** A wait after a phase takes no more room than this time. */
+const WAIT_MAX_NS = 1.2e9;
 /** The fraction of the width that lies in the future. */
 const FUTURE = 0.11;
 
@@ -25,27 +27,53 @@ const FUTURE = 0.11;
  */
 export function scaleOf({ headNs, spanNs, phaseEndNs, branches, marks }, now, width) {
   const last = Math.max(headNs, now, 1e6, ...branches.map((branch) => branch.headNs));
+  const first = spanNs === 0 ? phaseEndNs[1] : undefined;
+  const stretched = first === undefined ? [] : phasesBetween(first, last, marks);
+  const waits = first === undefined ? [] : waitsBetween(phaseEndNs, last, marks);
+  /** Each period with its own scale, in the order of time. */
+  const parts = [
+    ...stretched.map(([a, b]) => ({ a, b, factor: STRETCH })),
+    ...waits.map(([a, b]) => ({ a, b, factor: WAIT_MAX_NS / (b - a) })),
+  ].sort((one, other) => one.a - other.a);
   let from = 0;
-  const first = phaseEndNs[1];
   // Phase 1 fills the key space and takes longest: once it is over, only its end is shown.
-  if (spanNs === 0 && first !== undefined && now > first)
-    from = Math.max(0, first - (last - first) * 0.12 - 5e6);
+  if (first !== undefined && now > first) {
+    const savedNs = waits.reduce((sum, [a, b]) => sum + b - a - WAIT_MAX_NS, 0);
+    from = Math.max(0, first - (last - first - savedNs) * 0.12 - 5e6);
+  }
   if (spanNs > 0) from = Math.max(0, Math.min(last - spanNs, now - spanNs * 0.1));
-  const stretched = spanNs === 0 && first !== undefined ? phasesBetween(first, last, marks) : [];
-  /** The length up to a time, in nanoseconds that are not stretched. */
+  /** The length up to a time, in nanoseconds at the usual scale. */
   const lengthTo = (/** @type {number} */ ns) =>
-    stretched.reduce(
-      (sum, [a, b]) => sum + Math.max(0, Math.min(ns, b) - a) * (STRETCH - 1),
+    parts.reduce(
+      (sum, { a, b, factor }) => sum + Math.max(0, Math.min(ns, b) - a) * (factor - 1),
       ns - from,
     );
   const to = spanNs > 0 ? Math.max(from + spanNs, 1) : last + lengthTo(last) * FUTURE;
   const pixelNs = lengthTo(to) / width;
   const timeAt = (/** @type {number} */ x) =>
-    stretched.reduce(
-      (ns, [a, b]) => ns - Math.max(0, Math.min((ns - a) / STRETCH, b - a)) * (STRETCH - 1),
+    parts.reduce(
+      (ns, { a, b, factor }) => ns - Math.max(0, Math.min((ns - a) / factor, b - a)) * (factor - 1),
       from + x * pixelNs,
     );
   return { from, to, width, pixelNs, stretched, x: (ns) => lengthTo(ns) / pixelNs, timeAt };
+}
+
+/**
+ * The long periods after the end of a phase in which nothing was marked.
+ * @param {number[]} phaseEndNs
+ * @param {number} toNs
+ * @param {Mark[]} marks
+ * @returns {Period[]}
+ */
+function waitsBetween(phaseEndNs, toNs, marks) {
+  return [...new Set(phaseEndNs.filter(Boolean))].flatMap((fromNs) => {
+    const next = marks.find(
+      ({ timeNs, rank, name }) =>
+        timeNs >= fromNs && (rank > 0 ? name !== 'phase_completed' : name === 'phase_started'),
+    );
+    const endNs = next?.timeNs ?? toNs;
+    return endNs - fromNs > WAIT_MAX_NS ? [[fromNs, endNs]] : [];
+  });
 }
 
 /**

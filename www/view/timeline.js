@@ -3,6 +3,7 @@
 import { byId, createSvg, fieldOf, setAttribute, watchSize } from '../dom.js';
 import { clock, hue, nodeName, span } from '../format.js';
 import { html, render, repeat, svg } from '../vendor/lit-html.js';
+import { widthOf } from './measure.js';
 import { partOf, ticks } from './scale.js';
 import { STRETCH, scaleOf } from './time-scale.js';
 
@@ -112,7 +113,7 @@ export class Timeline {
   update(state) {
     const { view, interruptions, marks, headNs } = state;
     if (!view || this.width === 0) return;
-    const isResting = state.playing && performance.now() < this.restsUntilMs;
+    const isResting = (state.playing || state.isServing) && performance.now() < this.restsUntilMs;
     const scale = isResting && this.scale ? this.scale : scaleOf(state, view.timeNs, this.width);
     this.#moveCursor(view.timeNs, scale);
     const now = Math.max(0, scale.x(view.timeNs));
@@ -193,19 +194,25 @@ export class Timeline {
     const y = TOP + this.height;
     const brackets = stretched.map(([a, b]) => {
       const isFree = Math.abs((x(a) + x(b)) / 2 - x(nowNs)) > TICK_WIDTH / 2;
-      const text = isFree && x(b) - x(a) > TICK_WIDTH ? `stretched ${STRETCH}×` : '';
+      const text = isFree && x(b) - x(a) > TICK_WIDTH ? `zoomed in ${STRETCH}×` : '';
       return svg`<path class="axis" d="M${x(a)} ${y}v3H${x(b)}v-3"></path>
         <text x=${(x(a) + x(b)) / 2} y=${y + 14} text-anchor="middle">${text}</text>`;
     });
-    const times = ticks(from, to, (to - from) / pixelNs / TICK_WIDTH).map(({ ns, text }) => {
-      const isCovered =
-        Math.abs(x(ns) - x(nowNs)) < KNOB_WIDTH ||
-        stretched.some(([a, b]) => Math.abs(x(ns) - (x(a) + x(b)) / 2) < TICK_WIDTH * 0.6);
-      return svg`<g transform="translate(${x(ns)} ${y})">
+    // Where time is condensed, ticks would run into each other.
+    let freeX = 0;
+    const times = ticks(from, to, Math.min(width, (to - from) / pixelNs) / TICK_WIDTH).map(
+      ({ ns, text }) => {
+        if (x(ns) < freeX) return [];
+        freeX = x(ns) + TICK_WIDTH / 2;
+        const isCovered =
+          Math.abs(x(ns) - x(nowNs)) < KNOB_WIDTH ||
+          stretched.some(([a, b]) => Math.abs(x(ns) - (x(a) + x(b)) / 2) < TICK_WIDTH * 0.6);
+        return svg`<g transform="translate(${x(ns)} ${y})">
         <path class="axis" d="M0 0V3"></path>
         <text y="12" text-anchor=${anchorAt(x(ns), width, 24)}>${isCovered ? '' : text}</text>
       </g>`;
-    });
+      },
+    );
     return [brackets, times];
   }
 
@@ -335,9 +342,15 @@ function pathsOf(interruptions, ranges, { x, y, from: startNs, to: endNs }, runE
 function withRoom(marks, scale) {
   /** @type {Mark[]} */
   const taken = [];
+  /** @type {(mark: Mark) => [number, number]} */
+  const extentOf = ({ timeNs, glyph }) => {
+    const [x, w] = [scale.x(timeNs), Math.max(MARK_WIDTH, widthOf(glyph, 11, true) + 3)];
+    const left = x - w * { start: 0, middle: 0.5, end: 1 }[anchorAt(x, scale.width, 8)];
+    return [left, left + w];
+  };
   for (const mark of marks.filter((m) => m.rank > 0).sort((a, b) => b.rank - a.rank)) {
-    const x = scale.x(mark.timeNs);
-    if (taken.every((other) => Math.abs(scale.x(other.timeNs) - x) >= MARK_WIDTH)) taken.push(mark);
+    const [left, right] = extentOf(mark);
+    if (taken.map(extentOf).every(([from, to]) => to <= left || right <= from)) taken.push(mark);
   }
   return taken.sort((a, b) => a.timeNs - b.timeNs);
 }

@@ -3,6 +3,7 @@
 import { span } from '../format.js';
 import { shardName } from '../selection.js';
 import { nothing, svg } from '../vendor/lit-html.js';
+import { fitting } from './measure.js';
 
 /** @import { PartitionSide, View } from '../types.d.ts' */
 /** @import { Geometry } from './geometry.js' */
@@ -13,22 +14,19 @@ import { nothing, svg } from '../vendor/lit-html.js';
  * @param {Geometry} geometry
  */
 export function drawWalls(view, sides, geometry) {
-  const { turned, gap, top, nodesBottom, size } = geometry;
-  const [first, ...others] = sides;
-  return others.map((side, i) => {
-    const card = geometry.card((side.nodes[0] ?? 1) - 1);
-    const [x, y] = turned ? [size.width / 2, card.y - gap / 2] : [card.x - gap / 2, top - 12];
-    const d = turned ? `M0 ${y}H${size.width}` : `M${x} ${y - 10}V${nodesBottom + 8}`;
-    const [back, ahead] = turned ? '↑↓' : '←→';
-    const before =
-      first && i === 0
-        ? svg`<text class=${lookOf(first)} x=${x - 8} y=${y} text-anchor="end">${back} ${labelOf(first, view)}</text>`
-        : nothing;
-    return svg`<g class="wall">
-      <path d=${d}></path>${before}
-      <text class=${lookOf(side)} x=${x + 8} y=${y}>${labelOf(side, view)} ${ahead}</text>
-    </g>`;
+  const { gap, top, nodesBottom, left, width } = geometry;
+  const walls = sides
+    .slice(1)
+    .map(({ nodes }) => geometry.card((nodes[0] ?? 1) - 1).x - gap / 2 - 0.5);
+  const labels = sides.map((side, i) => {
+    // The first label ends at the first wall, and each other one begins at its own.
+    const [from, to] = [walls[i - 1] ?? left - 14, walls[i] ?? width];
+    const wordings = labelsOf(side, view).map((it) => (i === 0 ? `← ${it}` : `${it} →`));
+    const text = fitting(wordings, to - from - 6, geometry.font.small, true);
+    return svg`<text class="small ${side.majorityOf.length === 0 ? 'bad' : 'good'}" x=${i === 0 ? to - 5 : from + 5} y=${top - 6} text-anchor=${i === 0 ? 'end' : 'start'}>${text}</text>`;
   });
+  const d = walls.map((x) => `M${x} ${top - 18}V${nodesBottom + 4}`).join('');
+  return d ? svg`<g class="wall"><path d=${d}></path>${labels}</g>` : nothing;
 }
 
 /**
@@ -37,31 +35,46 @@ export function drawWalls(view, sides, geometry) {
  * @param {Geometry} geometry
  */
 export function drawDistance(latencyNs, geometry) {
-  const { turned, gap, distance, size, headH } = geometry;
+  const { gap, distance, size, headH } = geometry;
   if (size.far === 0) return nothing;
   const card = geometry.card((size.order.at(-size.far) ?? 1) - 1);
   const half = (gap + distance) / 2;
-  const [x, y] = turned ? [size.width / 2, card.y - half] : [card.x - half, card.y + headH / 2];
-  const arrow = `M${x - half + 11} ${y + 11}l-5 5l5 5m-5-5H${x + half - 6}m-5-5l5 5l-5 5`;
+  const [x, y] = [card.x - half, card.y + headH / 2];
+  const text = fitting(
+    [`${span(latencyNs)} away`, span(latencyNs)],
+    2 * half,
+    geometry.font.small,
+    true,
+  );
   return svg`<g class="distance">
-    <path d=${turned ? '' : arrow}></path>
-    <text x=${x} y=${y} text-anchor="middle">${turned ? '↕ ' : ''}${span(latencyNs)} away</text>
+    <path d="M${x - half + 11} ${y + 11}l-5 5l5 5m-5-5H${x + half - 6}m-5-5l5 5l-5 5"></path>
+    <text class="small" x=${x} y=${y + 4} text-anchor="middle">${text}</text>
   </g>`;
 }
 
-/** @param {PartitionSide} side */
-function lookOf({ majorityOf }) {
-  return majorityOf.length === 0 ? 'bad' : 'good';
-}
-
 /**
+ * Whether a side has a majority, from the longest wording to the shortest.
  * @param {PartitionSide} side
  * @param {View} view
  */
-function labelOf({ majorityOf }, view) {
+function labelsOf({ majorityOf, counts }, view) {
   const [first] = majorityOf;
-  if (first === undefined) return 'no majority';
   const all = view.sleepingRanges.reduce((sum, { shards }) => sum + shards, view.shards.length);
-  if (majorityOf.length === all) return 'majority';
-  return `majority in ${majorityOf.length === 1 ? shardName(view, first) : `${majorityOf.length} shards`}`;
+  const some =
+    majorityOf.length === 1 ? shardName(view, first ?? 0) : `${majorityOf.length} shards`;
+  const results =
+    first === undefined
+      ? ['no majority', 'minority']
+      : majorityOf.length === all
+        ? ['majority']
+        : [`majority in ${some}`, some];
+  const [old, next] = counts.map(([own, all]) => `${own} of ${all}`);
+  const [oldMark, nextMark] = counts.map(([own, all]) => (2 * own > all ? '✓' : '✕'));
+  if (next)
+    return [
+      `old voters ${old} ${oldMark}, new voters ${next} ${nextMark}`,
+      `old ${old} ${oldMark}, new ${next} ${nextMark}`,
+      `old ${oldMark}, new ${nextMark}`,
+    ];
+  return old ? [`${old}: ${results[0]}`, `${old} ${oldMark}`, ...results] : results;
 }

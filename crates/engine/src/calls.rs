@@ -163,6 +163,15 @@ macro_rules! declare_calls {
                 self.session_mut().run_script(file.script)?;
             }
 
+            /// The line for which `runScript`, or else `restart`, refuses a script; `null` if no line is to blame.
+            fn lineOfMistake(&mut self, text: String, fromStart: bool) -> Option<u32> {
+                let checked = ScriptFile::parse(&text).and_then(|file| match fromStart {
+                    true => file.options_from(&self.options_without_scenario()).map(drop),
+                    false => file.check_run(self.simulation().options()),
+                });
+                checked.err().map(|error| error.line)
+            }
+
             /// Advances to a target ahead on this branch. Stops early after `sliceMs` of wall time or at one of the
             /// `stops`.
             fn advance(&mut self, target: SeekTarget, stops: StopConditions, sliceMs: Option<f64>) -> Position {

@@ -269,7 +269,7 @@ impl LiveCluster {
                     "phase {phase} is still running: wait until it is complete"
                 )));
             }
-            let phase = state.phases.completed + 1;
+            let phase = state.phases.progress.completed + 1;
             if !state.phases.can_continue || !(2..=4).contains(&phase) {
                 return Err(LiveCommandError::InvalidState("there is no next phase".into()));
             }
@@ -285,7 +285,7 @@ impl LiveCluster {
         };
         let result = self.request(change).await;
         if result.is_err() {
-            self.state.borrow_mut().phases.running = None;
+            self.state.borrow_mut().phases.progress.running = None;
         }
         result
     }

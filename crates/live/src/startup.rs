@@ -28,7 +28,11 @@ pub(crate) async fn prepare(state: &Rc<RefCell<ClusterState>>, addresses: &Addre
     }
     match phase {
         Some(1) => state.borrow_mut().start_phase(1),
-        Some(later) => state.borrow_mut().record(EventKind::PhaseCompleted { phase: later }),
+        Some(phase) => {
+            let mut state = state.borrow_mut();
+            state.phases.progress.completed = phase;
+            state.record(EventKind::PhaseCompleted { phase });
+        }
         None => state.borrow_mut().phases.can_continue = false,
     }
     state.borrow_mut().accepts_clients = true;

@@ -18,8 +18,8 @@ use shardscope_server::node::ELECTION_TIMEOUT_MS;
 use shardscope_server::watch::{ProcessStatus, WatchCursor, WatchUpdate};
 use shardscope_server::wire::SentTotals;
 use shardscope_sim::view::{
-    AvailabilityChange, Interruption, LinkView, MarkedEvent, NodeStatus, NodeView, ReplicaView,
-    TrafficView, View,
+    AvailabilityChange, Interruption, LinkView, MarkedEvent, NodeStatus, NodeView, PhaseCostView,
+    ReplicaView, TrafficView, View,
 };
 use shardscope_sim::{
     ClusterHistory, ClusterSnapshot, ObservedReplica, PendingRequest, PhasePlan, PlacementMismatch,
@@ -27,7 +27,7 @@ use shardscope_sim::{
 
 use crate::history_checker::HistoryChecker;
 use crate::page_clients::PageClients;
-use crate::phases::PhaseTracker;
+use crate::phases::Phases;
 
 /// How long a destroyed replica stays visible.
 const TOMBSTONE_VISIBLE: Duration = Duration::from_secs(1);
@@ -40,7 +40,7 @@ pub(crate) struct ClusterState {
     started: Instant,
     trace: Trace,
     history: ClusterHistory,
-    pub(crate) phases: PhaseTracker,
+    pub(crate) phases: Phases,
     pub(crate) history_checker: HistoryChecker,
     /// The clients of the connected page.
     pub(crate) clients: Option<PageClients>,
@@ -88,7 +88,7 @@ impl ClusterState {
             started: Instant::now(),
             trace: Trace::observed(),
             history: ClusterHistory::new(keys),
-            phases: PhaseTracker::new(PhasePlan { space: keys }),
+            phases: Phases::new(PhasePlan { space: keys }),
             history_checker: HistoryChecker::default(),
             clients: None,
             accepts_clients: false,
@@ -123,7 +123,7 @@ impl ClusterState {
         let (history, phases) = (&mut self.history, &mut self.phases);
         self.trace.observe(|event| {
             history.note(event);
-            phases.note(event);
+            phases.captions.note(event, phases.latest());
         });
     }
 
@@ -245,11 +245,13 @@ impl ClusterState {
         self.history_checker.check(now);
         let nodes = &self.nodes;
         self.history.update(now, |node, shard| served_range(nodes, node, shard));
-        let Some((phase, _)) = self.phases.running else { return };
+        let Some((phase, start)) = self.phases.progress.running else { return };
         match self.waiting_for(phase) {
             Some(reason) => self.phases.waiting_for = reason,
             None => {
-                self.phases.record_cost(&self.history, now, total(&self.sent()));
+                let end = self.meters();
+                self.phases.progress.complete(start, end, &self.history, PhaseCostView::default());
+                self.phases.waiting_for.clear();
                 self.record(EventKind::PhaseCompleted { phase });
             }
         }
@@ -258,8 +260,15 @@ impl ClusterState {
     /// Starts a phase, and resets the measurements of its cost.
     pub(crate) fn start_phase(&mut self, phase: u8) {
         self.history.forget_gaps();
-        self.phases.sent_before = total(&self.sent());
+        self.phases.progress.running = Some((phase, self.meters()));
         self.record(EventKind::PhaseStarted { phase });
+    }
+
+    /// The time, and the messages and bytes that were sent so far.
+    fn meters(&self) -> (Time, u64, u64) {
+        self.sent()
+            .values()
+            .fold((self.now(), 0, 0), |sum, one| (sum.0, sum.1 + one.0, sum.2 + one.1))
     }
 
     /// What all processes and clients have sent.
@@ -414,11 +423,6 @@ fn served_range(nodes: &[NodeState], node: NodeId, shard: ShardId) -> Option<Key
     let has_lease =
         voters == 1 || leader.is_asleep || leader.since_quorum_ack.is_some_and(|ago| ago < lease);
     (leads && has_lease && up * 2 > voters).then_some(*range)
-}
-
-/// The messages and bytes of all kinds.
-fn total(sent: &SentTotals) -> (u64, u64) {
-    sent.values().fold((0, 0), |sum, of| (sum.0 + of.0, sum.1 + of.1))
 }
 
 fn traffic_view((kind, (messages, bytes)): (MessageKind, (u64, u64))) -> TrafficView {

@@ -1,7 +1,7 @@
 //! Checks each step of the narrator at the moment at which it appears: in the phases, in scenarios and after commands.
 //!
 //! It reads the nodes and numbers from the words, and compares them with the events and the view. A topic without a rule
-//! counts as false. The brackets in its picture must agree with what it says about a majority.
+//! counts as false. The quorums on the stage must agree with what it says about a majority.
 
 use std::collections::BTreeSet;
 
@@ -11,7 +11,7 @@ use shardscope_sim::view::{
     Availability, CaptionView, LogEntryKind, ReplicaView, RoleView, ShardView, View,
 };
 use shardscope_sim::{
-    Answer, Change, Command, Event, EventKind, MessageKind, Operation, OperationOutcome,
+    Answer, Change, Command, Endpoint, Event, EventKind, MessageKind, Operation, OperationOutcome,
     SeekTarget, Session, Simulation, StopConditions, StopReason,
 };
 
@@ -81,10 +81,12 @@ impl StepChecker {
                 is_headline: steps.last() == Some(step),
                 shard: step.shard,
             };
-            let brackets = step.close_up.iter().flat_map(|it| &it.brackets);
-            let reached: Vec<bool> = brackets.map(|it| it.count >= it.needed).collect();
+            let quorums = step.focus.iter().flat_map(|it| &it.quorums);
+            let reached: Vec<bool> = quorums.map(|it| it.counted.len() >= it.needed).collect();
             let is_drawn = match step.topic {
-                "commit" | "leave-joint" | "leader" | "child-leads" | "won" => reached == [true],
+                "commit" | "majority" | "leave-joint" | "leader" | "child-leads" | "won" => {
+                    reached == [true]
+                }
                 "joint" => reached == [true, true],
                 "half-lost" | "campaign" => reached == [false],
                 _ => true,
@@ -156,6 +158,12 @@ impl Claim<'_> {
         let is_there =
             |e: &EventKind| e.node().zip(self.nodes.first()).is_none_or(|(a, b)| a.0 == *b);
         self.events_now().any(|event| event.name() == name && is_there(event))
+    }
+
+    /// Whether an event sends a message from the first node of the sentence to the second one.
+    fn is_sent_as_named(&self, event: &EventKind) -> bool {
+        matches!(event, EventKind::MessageSent { from: Endpoint::Node(from), to: Endpoint::Node(to), .. }
+            if self.nodes == [from.0, to.0])
     }
 
     fn was_commanded(&self, matches: impl Fn(&Command) -> bool) -> bool {
@@ -240,6 +248,9 @@ impl Claim<'_> {
                 let mut results = self.run.command_results().into_iter().filter_map(|it| it.result);
                 results.any(|it| it.words().1.is_some() && self.text.contains(it.words().0))
             }
+            "dropped" => self.happens("message_dropped"),
+            "resent" => self.events_now().any(|it| self.is_sent_as_named(it)),
+            "not-resent" => self.was_commanded(|it| matches!(it, Command::DropMessage { .. })),
             "stuck" => !view.placement_note.is_empty(),
             "script-waits" => u64::from(view.phase.running) == numbers[0],
             "ending" => self.of_ending()?,

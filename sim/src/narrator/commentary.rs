@@ -1,24 +1,16 @@
 //! All sentences of a run as the page gets them, with the headline last.
-//!
-//! The view has the story, a script's own captions, and the engine's statement if that is more important. The narrator's
-//! newest step is the headline instead if it is recent, and no older than all of these.
-
-use std::time::Duration;
 
 use serde::Serialize;
 
-use super::{LessonView, Narrator, Part, SplitEntry, ToldStep, wording};
-use crate::close_up::{Board, CloseUp, Remembered, Subject};
+use super::topic::Topic;
+use super::wording::Sentence;
+use super::{LessonView, Narrator, Part, Reading, SplitEntry, ToldStep};
 use crate::cluster::Cluster;
 use crate::command::Command;
+use crate::stage::{ClientHistory, Focus, Subject};
 use crate::view::{Availability, CaptionView, Obstacle, Statement, Trouble, View};
 use shardscope_core::id::{NodeId, ShardId};
 use shardscope_core::runtime::Time;
-
-/// A step is the headline for at most this long. Then the state of the cluster matters more.
-const HEADLINE_MAX: Duration = Duration::from_secs(1);
-/// A phase that takes longer than this is waiting for something.
-const PHASE_MAX: Duration = Duration::from_secs(3);
 
 /// What the narrator has told up to now.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -30,6 +22,8 @@ pub struct Commentary {
     pub steps: Vec<StepCaption>,
     /// Whether the headline is a step that the view lacks. Otherwise it is the view's newest caption.
     pub has_headline: bool,
+    /// Whether the narrator decides which events matter. Under a script's own captions, all major ones do.
+    pub is_narrated: bool,
     /// Whether a command still lacks the step that says how it ended, or why it is stuck.
     pub owes_answer: bool,
     /// The newest split entry that a leader has proposed.
@@ -46,10 +40,12 @@ pub struct Commentary {
     pub follows_lesson: bool,
     /// The label of the rule that is switched off, by a lesson or by a script.
     pub rule_off: Option<&'static str>,
-    /// The picture of such a run, if it is small enough to show every value.
-    pub board: Option<Board>,
+    /// The requests of a lesson or of commands, unless the run has a load.
+    pub client: Option<ClientHistory>,
     /// The challenge that the run belongs to.
     pub challenge: Option<ChallengeView>,
+    /// The nodes that count as upgraded, if that challenge asks for it.
+    pub upgraded: Vec<u16>,
 }
 
 /// A challenge, as the page shows it.
@@ -70,20 +66,21 @@ pub struct ChallengeView {
     pub(crate) next: Option<(&'static str, &'static str)>,
 }
 
-impl StepCaption {
-    /// The first sentence of a challenge.
-    pub(crate) fn of_challenge(challenge: &ChallengeView, at: Time) -> Self {
-        let sentence = wording::Sentence::new("goal", challenge.goal, challenge.method);
-        Self {
-            caption: sentence.caption(sentence.topic.into(), 0, at),
-            topic: sentence.topic,
-            shard: None,
-            nodes: Vec::new(),
-            holds_ns: Some(at.as_nanos()),
-            close_up: None,
-            why: None,
-        }
-    }
+/// What the commentary depends on, besides the cluster.
+pub(crate) struct Context {
+    /// Before this time, a script has its own captions, so the narrator adds only setbacks.
+    pub(crate) authored_until: Time,
+    pub(crate) phase: PhaseState,
+    pub(crate) goal: Option<Goal>,
+    pub(crate) reading: Reading,
+}
+
+/// The goal of a challenge. It replaces the sentences before the reader's first command.
+pub(crate) struct Goal {
+    pub(crate) challenge: ChallengeView,
+    pub(crate) began: Time,
+    /// The time of that command.
+    pub(crate) own_from: Option<Time>,
 }
 
 /// What the running phase waits for.
@@ -105,111 +102,149 @@ pub struct StepCaption {
     #[serde(flatten)]
     pub caption: CaptionView,
     /// The kind of step; empty for the engine's statements and a script's own captions.
+    #[cfg_attr(feature = "types", ts(as = "Topic"))]
     pub topic: &'static str,
+    /// The item in OpenRaft's documentation that its call belongs to.
+    pub call_item: &'static str,
+    /// Whether it belongs in the list of sentences.
+    pub is_listed: bool,
     /// The shard that it is about.
     pub shard: Option<u64>,
     /// The nodes that it is about; empty for all.
     pub nodes: Vec<u16>,
     /// When its picture is clearest, such as while its message travels; `None` until that is known.
     pub holds_ns: Option<u64>,
-    /// The picture of its subject now. Only the headline has one, and the other steps of its instant.
-    pub close_up: Option<CloseUp>,
+    /// What the stage shows of its subject now. Only the headline has this, and the other steps of its instant.
+    pub focus: Option<Focus>,
     /// The name and the question of the lesson that explains it.
     pub why: Option<(&'static str, &'static str)>,
 }
 
+/// A caption, and its step if the narrator has told it.
+#[derive(Clone)]
+pub(super) struct Line {
+    pub(super) caption: CaptionView,
+    pub(super) told: Option<ToldStep>,
+}
+
 impl Narrator {
-    /// Before `authored_until`, a script has its own captions, so the narrator adds only setbacks.
     pub(crate) fn commentary(
         &self,
         cluster: &Cluster,
         view: &View,
-        authored_until: Time,
-        phase: PhaseState,
+        context: &Context,
     ) -> Commentary {
         // The engine's statements would interrupt a lesson.
-        let lesson = self.is_in_lesson().then(|| self.story());
-        let captions = lesson.as_ref().unwrap_or(&view.captions);
-        let of_view = captions.iter().map(|caption| {
+        let captions = if self.is_in_lesson() { self.story() } else { view.captions.clone() };
+        let with_step = |caption: CaptionView| {
             let told =
                 self.told.iter().find(|it| it.id == caption.id && caption.statement.is_none());
-            (caption.clone(), told)
+            Line { caption, told: told.cloned() }
+        };
+        let captions: Vec<_> = captions.into_iter().map(with_step).collect();
+        let steps = self.told.iter().filter(|told| {
+            !told.is_story() && (told.at >= context.authored_until || told.part == Part::Setback)
         });
-        let others = self.told.iter().filter(|told| {
-            !told.is_story() && (told.at >= authored_until || told.part == Part::Setback)
-        });
-        let newest_ns = captions.last().and_then(|caption| caption.told_ns);
-        let mut has_headline = others.clone().next_back().is_some_and(|last| {
-            self.is_recent(last, cluster.runtime.now())
-                && newest_ns
-                    .is_none_or(|ns| ns + u64::from(self.is_overtaken) <= last.at.as_nanos())
-        });
-        let others = others.map(|told| (told.caption(), Some(told)));
-        let mut all: Vec<_> = of_view.chain(others).collect();
-        if !has_headline {
-            all.rotate_left(captions.len());
-        }
-        let waiting = script_waits(view, &phase).filter(|_| !has_headline);
-        has_headline |= waiting.is_some();
-        all.extend(waiting.iter().map(|told| (told.caption(), Some(told))));
+        let steps: Vec<_> = steps.cloned().map(Line::of_step).collect();
+        let headline = self.headline(&captions, &steps, view, context);
+        let id = headline.as_ref().map(|it| it.caption.id.clone());
+        let has_headline = id.as_ref() != captions.last().map(|it| &it.caption.id);
+        let is_narrated =
+            headline.as_ref().is_none_or(|it| it.told.is_some() || it.caption.statement.is_some());
 
-        let headline_ns = all.last().and_then(|(caption, _)| caption.told_ns);
-        let steps = all.into_iter().map(|(caption, told)| StepCaption {
-            topic: told.map_or("", |told| told.sentence.topic),
-            shard: told.and_then(|told| told.sentence.shard).map(|shard| shard.0),
-            nodes: told.iter().flat_map(|told| told.sentence.nodes.iter()).map(|it| it.0).collect(),
-            holds_ns: told.map_or(caption.told_ns, |told| told.holds_at.map(Time::as_nanos)),
-            close_up: match told {
-                _ if caption.told_ns != headline_ns => None,
-                Some(told) => told.subject().close_up(&told.sentence.past, cluster, view),
-                None => subject_of(&caption, view).close_up(&Remembered::default(), cluster, view),
-            },
-            why: None,
-            caption,
-        });
+        let is_shown = |line: &Line| {
+            let from = context.goal.as_ref().map_or(Some(Time::ZERO), |goal| goal.own_from);
+            from.is_some_and(|from| line.caption.told_ns >= Some(from.as_nanos()))
+        };
+        let earlier = context
+            .goal
+            .iter()
+            .map(Goal::line)
+            .chain(captions.into_iter().chain(steps).filter(is_shown));
+        let headline_ns = headline.as_ref().and_then(|it| it.caption.told_ns);
+        let all = earlier.filter(|it| Some(&it.caption.id) != id.as_ref()).chain(headline);
+        let requests = self.requests.history();
+        let lesson = self.lesson_past.as_ref().filter(|_| requests.is_some());
+        let focus = |line: &Line| {
+            let entries = line.told.as_ref().map_or(&[][..], |told| &told.sentence.entries);
+            let subject = line
+                .told
+                .as_ref()
+                .map_or_else(|| subject_of(&line.caption, view), ToldStep::subject);
+            (line.caption.told_ns == headline_ns)
+                .then(|| subject.focus(entries, lesson, cluster, view))?
+        };
         #[allow(deprecated)]
         Commentary {
-            steps: steps.collect(),
+            steps: all.map(|line| line.finish(focus)).collect(),
             has_headline,
+            is_narrated,
             owes_answer: self.owes_answer(),
             split_entry: self.changes.split_entry.clone(),
             move_back: None,
-            challenge: None,
-            awaited_node: phase.awaited_node.map(|node| node.0),
+            challenge: context.goal.as_ref().map(|goal| goal.challenge),
+            upgraded: Vec::new(),
+            awaited_node: context.phase.awaited_node.map(|node| node.0),
             lesson: None,
             rule_off: None,
-            board: self.board(cluster, view),
+            client: requests
+                .filter(|it| lesson.is_some() || !it.is_empty())
+                .map(|it| ClientHistory::of(&it, view)),
             follows_lesson: self.is_in_lesson(),
         }
     }
+}
 
-    fn is_recent(&self, told: &ToldStep, now: Time) -> bool {
-        now <= told.at + HEADLINE_MAX || told.part == Part::Waiting && self.elections.is_under_way()
+impl Goal {
+    pub(super) fn line(&self) -> Line {
+        let sentence = Sentence::new(Topic::Goal, self.challenge.goal, self.challenge.method);
+        Line::of_sentence(Topic::Goal.name().into(), sentence, Part::Story(0), self.began)
     }
 }
 
-/// Says why a script does not continue, unless an outage explains it.
-fn script_waits(view: &View, phase: &PhaseState) -> Option<ToldStep> {
-    let at = phase.awaited_since? + PHASE_MAX;
-    let is_writable = view.shards.iter().all(|shard| shard.availability == Availability::Writable);
-    (at.as_nanos() <= view.time_ns && is_writable).then(|| ToldStep {
-        id: format!("script-waits-{}", view.phase.running),
-        part: Part::Setback,
-        at,
-        holds_at: Some(at),
-        sentence: wording::script_waits(view, phase.awaits_placement),
-    })
+impl Line {
+    pub(super) fn of_sentence(id: String, sentence: Sentence, part: Part, at: Time) -> Self {
+        Self::of_step(ToldStep { id, part, at, holds_at: Some(at), sentence })
+    }
+
+    fn of_step(told: ToldStep) -> Self {
+        Self { caption: told.caption(), told: Some(told) }
+    }
+
+    fn finish(self, focus: impl Fn(&Self) -> Option<Focus>) -> StepCaption {
+        let (told, focus) = (self.told.as_ref(), focus(&self));
+        let sentence = told.map(|told| &told.sentence);
+        StepCaption {
+            topic: sentence.map_or(Topic::None, |it| it.topic).name(),
+            call_item: sentence.map_or("", |it| it.names.0.1),
+            is_listed: told.is_none_or(|told| told.part != Part::Unlisted),
+            shard: sentence.and_then(|it| it.shard).map(|shard| shard.0),
+            nodes: sentence.iter().flat_map(|it| it.nodes.iter()).map(|it| it.0).collect(),
+            holds_ns: told.map_or(self.caption.told_ns, |told| told.holds_at.map(Time::as_nanos)),
+            focus,
+            why: None,
+            caption: self.caption,
+        }
+    }
 }
 
-/// The subject of one of the engine's statements. The scene itself draws faults of links.
+/// The subject of a statement or of a script's caption. While a fault lasts, its shard's log stays open.
 fn subject_of(caption: &CaptionView, view: &View) -> Subject {
-    match &caption.statement {
-        Some(Statement::NotWritable {
-            keys, obstacle: Obstacle::NoQuorum { missing, .. }, ..
-        }) if missing.iter().all(|it| matches!(it.trouble, Trouble::Down | Trouble::Paused)) => {
-            let shard = view.shards.iter().find(|shard| keys.iter().any(|it| it.0 == shard.first));
-            shard.map_or(Subject::Load, |shard| Subject::Voters(ShardId(shard.id)))
+    let has_fault = view.incidents.iter().any(|fault| fault.ended_ns.is_none());
+    let mut affected = view.shards.iter().filter(|it| match &caption.statement {
+        _ if view.shards.len() == 1 => has_fault,
+        Some(Statement::WasNotWritable { keys, .. }) => {
+            has_fault && keys.iter().any(|key| key.0 == it.first)
         }
-        _ => Subject::Load,
+        _ => has_fault && it.availability == Availability::Unavailable,
+    });
+    let (Some(shard), None) = (affected.next(), affected.next()) else { return Subject::Load };
+    match &caption.statement {
+        Some(Statement::NotWritable { obstacle: Obstacle::NoQuorum { missing, .. }, .. })
+            if missing.iter().all(|it| matches!(it.trouble, Trouble::Down | Trouble::Paused)) =>
+        {
+            Subject::Voters(ShardId(shard.id))
+        }
+        _ => Subject::Log(ShardId(shard.id)),
     }
 }

@@ -1,8 +1,8 @@
 //! Follows the entries that a deposed leader could not commit, until the new leader's log replaces them.
 
 use super::step::Step;
-use crate::close_up::log_of;
 use crate::cluster::Cluster;
+use crate::stage::log_of;
 use shardscope_core::event::{EntryKind, EventKind};
 use shardscope_core::id::{NodeId, ShardId};
 use shardscope_core::raft::types::Entry;

@@ -2,14 +2,16 @@
 //!
 //! A follower for each kind of change turns events into typed [`Step`]s, each at the event that makes it true. The
 //! narrator follows one election and one change of a shard at a time, so that their steps read as a story. `wording`
-//! gives each step its words and its subject, a scenario's `outline` selects steps, and `commentary` chooses the
-//! headline. Nothing here changes the cluster.
+//! gives each step its words and its subject, a scenario's `outline` selects steps, and `headline` chooses the
+//! sentence on top. Nothing here changes the cluster.
 
 mod change;
 mod commentary;
 mod divergence;
 mod drain;
+mod dropped;
 mod election;
+mod headline;
 mod lesson_view;
 mod merge;
 mod nodes;
@@ -20,19 +22,21 @@ mod relocation;
 mod requests;
 mod split;
 pub(crate) mod step;
+mod topic;
 mod wording;
 mod write_path;
 
 use std::time::Duration;
 
-use crate::close_up::{Board, BoardPast, Subject};
 use crate::cluster::Cluster;
 use crate::command::Command;
 use crate::observer::ClusterHistory;
 use crate::phase::PhasePlan;
-use crate::view::{CaptionView, View};
+use crate::stage::{LessonPast, Subject};
+use crate::view::CaptionView;
 pub use commentary::{ChallengeView, Commentary};
-pub(crate) use commentary::{PhaseState, StepCaption};
+pub(crate) use commentary::{Context, Goal, PhaseState};
+pub use headline::Reading;
 pub use lesson_view::LessonView;
 pub(crate) use lesson_view::RuleView;
 pub(crate) use outline::{Cue, Ending, Impact, Outline, Stop, Variant, Words};
@@ -41,6 +45,7 @@ use shardscope_core::event::Event;
 use shardscope_core::runtime::Time;
 use split::SplitEntry;
 use step::{Background, ElectionStep, MoveStep, PhaseStep, Step};
+pub(crate) use topic::Topic;
 use wording::{Hold, Sentence};
 
 /// Maximum number of steps that are kept, besides the story. The page remembers those that it has shown.
@@ -64,8 +69,9 @@ pub(crate) struct Narrator {
     changes: change::Changes,
     drain: drain::Drain,
     requests: requests::Requests,
+    dropped: dropped::Dropped,
     /// `None` if the run is neither a lesson nor without a rule.
-    board_past: Option<BoardPast>,
+    lesson_past: Option<LessonPast>,
     /// The number of the last event at the last update.
     seen: u64,
     /// The number of the last event at which the page must stop: for a new step, or to learn when that holds.
@@ -77,6 +83,7 @@ pub(crate) struct Narrator {
     last_repair: Time,
 }
 
+#[derive(Clone)]
 struct ToldStep {
     id: String,
     part: Part,
@@ -96,11 +103,13 @@ enum Part {
     /// It says why a shard has no leader, and stays the headline for that long.
     Waiting,
     Passing,
+    /// It is only ever the headline, and no link leads back to it.
+    Unlisted,
 }
 
 impl Narrator {
-    pub(crate) fn new(outline: Option<Outline>, has_board: bool) -> Self {
-        Self { outline, board_past: has_board.then(BoardPast::default), ..Self::default() }
+    pub(crate) fn new(outline: Option<Outline>, is_lesson: bool) -> Self {
+        Self { outline, lesson_past: is_lesson.then(LessonPast::default), ..Self::default() }
     }
 
     pub(crate) fn last_told_event(&self) -> u64 {
@@ -112,15 +121,10 @@ impl Narrator {
         self.told.iter().filter(|told| told.is_story()).map(ToldStep::caption).collect()
     }
 
-    /// The picture of every value and request; `None` if there are too many.
-    fn board(&self, cluster: &Cluster, view: &View) -> Option<Board> {
-        let past = self.board_past.as_ref()?;
-        Board::read(cluster, view, &self.requests.history()?, past)
-    }
-
     /// Notes what a command may destroy.
-    pub(crate) fn expect_command(&mut self, cluster: &Cluster) {
-        if let Some(past) = &mut self.board_past {
+    pub(crate) fn expect_command(&mut self, command: &Command, cluster: &Cluster) {
+        self.dropped.expect_command(command, cluster);
+        if let Some(past) = &mut self.lesson_past {
             past.look_at_memory(cluster);
         }
     }
@@ -137,6 +141,7 @@ impl Narrator {
         }
         let step = self.changes.note_command(command, cluster);
         let step = step.or_else(|| self.requests.note_command(command, cluster.runtime.now()));
+        let step = step.or_else(|| self.dropped.note_command(cluster.runtime.now()));
         let step = step.or_else(|| self.outline.as_mut()?.note_command(command));
         self.offer(step, cluster);
         self.tell_stop(Cue::Command(command), cluster);
@@ -144,7 +149,7 @@ impl Narrator {
 
     /// Notes an event. `cluster` is in the state after all events of this instant.
     pub(crate) fn note(&mut self, event: &Event, cluster: &Cluster) {
-        if let Some(past) = &mut self.board_past {
+        if let Some(past) = &mut self.lesson_past {
             past.note(&event.kind);
         }
         let will_delete = |node| relocation::will_delete(node, PhasePlan::CHILD, cluster);
@@ -165,6 +170,8 @@ impl Narrator {
         let step = self.drain.note(&event.kind);
         self.offer(step, cluster);
         let step = self.requests.note(event, cluster);
+        self.offer(step, cluster);
+        let step = self.dropped.note(&event.kind, cluster);
         self.offer(step, cluster);
         self.tell_stop(Cue::Event(&event.kind), cluster);
         if let Some(step) = self.outline.as_ref().and_then(|_| Outline::step_of(event)) {
@@ -192,6 +199,8 @@ impl Narrator {
         self.offer(step, cluster);
         let step = self.requests.update(cluster.runtime.now());
         self.offer(step, cluster);
+        let step = self.dropped.update(cluster.runtime.now());
+        self.offer(step, cluster);
         if let Some(outline) = &mut self.outline {
             outline.measure(history, cluster.runtime.now());
         }
@@ -214,6 +223,7 @@ impl Narrator {
         self.outline.is_none()
             && (self.changes.is_under_way()
                 || self.requests.owe_answer()
+                || self.dropped.owes_answer()
                 || self.drain.owes_answer()
                 || self.elections.is_ordered())
     }
@@ -249,7 +259,7 @@ impl Narrator {
             // A person wants to see what the command has gained.
             (sentence.hold, sentence.subject) = (wording::FIGURES, Some(Subject::Load));
         }
-        let topic = sentence.topic;
+        let topic = sentence.topic.name();
         // A disturbed phase can repeat a step many times.
         match phase.filter(|_| self.told.iter().all(|told| told.id != topic)) {
             Some(phase) => self.tell(sentence, Some(topic), Part::Story(phase), cluster),
@@ -294,7 +304,7 @@ impl Narrator {
             return;
         }
         if let Some(last) = last.filter(|_| sentence.subject.is_none()) {
-            (sentence.subject, sentence.past) = (last.subject, last.past.clone());
+            (sentence.subject, sentence.entries) = (last.subject, last.entries.clone());
         }
         (self.is_overtaken, self.last_told_event) = (false, cluster.trace.seq());
         self.count += 1;
@@ -302,7 +312,7 @@ impl Narrator {
         if let Some(oldest) = others.nth(STEPS_MAX - 1) {
             self.told.remove(oldest);
         }
-        let id = id.map_or_else(|| format!("{}-{}", sentence.topic, self.count), Into::into);
+        let id = id.map_or_else(|| format!("{}-{}", sentence.topic.name(), self.count), Into::into);
         let mut told = ToldStep { id, part, at: cluster.runtime.now(), holds_at: None, sentence };
         told.find_subject(cluster);
         self.told.push(told);
@@ -326,14 +336,14 @@ impl ToldStep {
     /// Looks for the subject in the logs and on the wire. Returns whether the time of the picture is known.
     fn find_subject(&mut self, cluster: &Cluster) -> bool {
         let (subject, now) = (self.subject(), cluster.runtime.now());
-        let past = &mut self.sentence.past;
-        if past.entries.is_empty() {
-            past.entries.extend(subject.find_entry(cluster));
+        let entries = &mut self.sentence.entries;
+        if entries.is_empty() {
+            entries.extend(subject.find_entry(cluster));
         }
         self.holds_at = match self.sentence.hold {
             Hold::After(time) => Some(now + time),
             Hold::InFlight => {
-                let carriers = subject.carriers(past, cluster);
+                let carriers = subject.carriers(entries, cluster);
                 let halfway =
                     carriers.iter().map(|it| it.sent + it.due.since(it.sent) * 3 / 5).min();
                 let latest = self.at + DEPARTURE_MAX;

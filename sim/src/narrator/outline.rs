@@ -5,12 +5,13 @@ use std::time::Duration;
 
 use super::nodes::Nodes;
 use super::step::{Background, ElectionStep, Reroute, Step};
+use super::topic::Topic;
 use super::wording::{self, Sentence};
-use crate::close_up::{Exchange, Subject};
 use crate::cluster::Cluster;
 use crate::command::Command;
 use crate::observer::ClusterHistory;
 use crate::script::Script;
+use crate::stage::{Exchange, Subject};
 use shardscope_core::client::Client;
 use shardscope_core::event::{Event, EventKind, OperationOutcome, Role};
 use shardscope_core::id::ClientId;
@@ -151,8 +152,8 @@ impl Outline {
                     Exchange { outcome, answer, ..Exchange::new(key, operation) },
                 )
             }
-            EventKind::RouteRepaired { client, shard, from, to } if from < to => {
-                Background::Rerouted(Reroute { client, shard, version: from })
+            EventKind::RouteRepaired { client, from, to, .. } if from < to => {
+                Background::Rerouted(Reroute { client, version: from })
             }
             EventKind::SnapshotTaken { node, shard, .. } => Background::Compacted(shard, node),
             EventKind::ShardHot { shard, .. } => Background::Hot(shard),
@@ -191,7 +192,7 @@ impl Outline {
                 let clients = cluster.clients.iter().map(Client::activity);
                 let failed = clients.map(|client| client.failed + client.unknown).sum();
                 let impact = Impact { pause_ns: history.longest_gap(now), failed };
-                Sentence { subject, ..Sentence::new("ending", text(&impact), self.details) }
+                Sentence { subject, ..Sentence::new(Topic::Ending, text(&impact), self.details) }
             }
         })
     }

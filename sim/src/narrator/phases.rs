@@ -127,7 +127,7 @@ impl CaptionTimes {
         let told = self.told.iter().flatten().filter(|(phase, ..)| *phase <= started);
         let caption = |&(phase, step, at): &(u8, PhaseStep, Time)| {
             let sentence = wording::of_phase(step);
-            sentence.caption(sentence.topic.into(), phase, at)
+            sentence.caption(sentence.topic.name().into(), phase, at)
         };
         told.map(caption).collect()
     }

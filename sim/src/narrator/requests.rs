@@ -5,9 +5,9 @@ use std::time::Duration;
 
 use super::step::{RequestStep, Step};
 use super::write_path::WritePath;
-use crate::close_up::Exchange;
 use crate::cluster::Cluster;
 use crate::command::Command;
+use crate::stage::Exchange;
 use shardscope_core::event::{Event, EventKind, Role};
 use shardscope_core::id::{ClientId, NodeId, ShardId};
 use shardscope_core::operation::{Answer, ReadPolicy, WriteAnswer};
@@ -55,7 +55,7 @@ impl Requests {
     pub(super) fn update(&mut self, now: Time) -> Option<Step> {
         self.due.take_if(|due| *due <= now)?;
         let has_begun = self.has_begun && self.pending.len() == 1;
-        Some(self.step(*self.pending.back()?, RequestStep::Late { has_begun }))
+        Some(Step::Request(*self.pending.back()?, RequestStep::Late { has_begun }))
     }
 
     pub(super) fn note_command(&mut self, command: &Command, now: Time) -> Option<Step> {
@@ -74,7 +74,7 @@ impl Requests {
         }
         self.pending.push_back(exchange);
         self.expect_answer(now);
-        Some(self.step(exchange, RequestStep::Queued))
+        Some(Step::Request(exchange, RequestStep::Queued))
     }
 
     pub(super) fn note(&mut self, event: &Event, cluster: &Cluster) -> Option<Step> {
@@ -119,7 +119,7 @@ impl Requests {
                 let took_ns = event.time.as_nanos() - first.since.as_nanos();
                 let mut exchange = Exchange { outcome: Some(outcome), answer, took_ns, ..*first };
                 exchange.missed_value = self.missed_value(&exchange);
-                let step = self.step(exchange, RequestStep::Answered);
+                let step = Step::Request(exchange, RequestStep::Answered);
                 if self.answered.len() == REQUESTS_MAX {
                     self.answered.pop_front();
                 }
@@ -147,11 +147,6 @@ impl Requests {
             writes.clone().any(|it| it.value() == found)
         };
         last.value().filter(|_| is_old && writes.all(is_done))
-    }
-
-    fn step(&self, newest: Exchange, step: RequestStep) -> Step {
-        let earlier = self.answered.iter().copied().filter(|it| it.key == newest.key);
-        Step::Request(earlier.chain([newest]).collect(), step)
     }
 }
 

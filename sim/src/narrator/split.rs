@@ -4,9 +4,9 @@ use serde::Serialize;
 
 use super::nodes::Nodes;
 use super::step::{Cut, Reroute, SplitStep, Step};
-use crate::close_up::{SEARCHED_ENTRIES, log_of};
 use crate::cluster::Cluster;
 use crate::observer::ClusterHistory;
+use crate::stage::{SEARCHED_ENTRIES, log_of};
 use shardscope_core::event::{EventKind, Origin, Role};
 use shardscope_core::id::{NodeId, ShardId};
 use shardscope_core::key::KeyRange;
@@ -57,7 +57,7 @@ impl Split {
                     && !self.has_refused_route =>
             {
                 self.has_refused_route = true;
-                SplitStep::RouteRefused(Reroute { client, shard, version: from })
+                SplitStep::RouteRefused(Reroute { client, version: from })
             }
             _ if event.shard() != Some(cut.child) => return None,
             EventKind::ReplicaStarted { node, origin: Origin::Split, .. }

@@ -1,12 +1,13 @@
 //! The steps that the narrator tells, as data. Each describes the cluster at the moment of its creation.
 
 use super::nodes::Nodes;
-use crate::close_up::Exchange;
+use crate::stage::Exchange;
 use shardscope_core::event::{MergeFailure, PlacementStep, Refusal};
 use shardscope_core::id::{ClientId, NodeId, ShardId};
 use shardscope_core::key::{Key, KeyRange};
 use shardscope_core::placement::{NodeState, RequestResult};
 use shardscope_core::raft::types::Entry;
+use shardscope_core::traffic::MessageKind;
 
 pub(crate) enum Step {
     Phase(PhaseStep),
@@ -32,8 +33,10 @@ pub(crate) enum Step {
     Setback(ShardId, Setback),
     /// A command has asked for a split, and placement has not named the new shard yet.
     SplitRequested(ShardId, Key),
-    /// The first client's requests for one key. The step is about the last one.
-    Request(Vec<Exchange>, RequestStep),
+    /// A request of the first client.
+    Request(Exchange, RequestStep),
+    /// A command has dropped this message.
+    Drop(Flight, DropStep),
     /// The way of that client's write through the log, as this entry.
     Write(ShardId, Entry, WriteStep),
     /// The leader has received that client's read.
@@ -86,8 +89,25 @@ pub(crate) enum Background {
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Reroute {
     pub(super) client: ClientId,
-    pub(super) shard: ShardId,
     pub(super) version: u64,
+}
+
+/// A message between two replicas, without its content.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) struct Flight {
+    pub(super) shard: ShardId,
+    pub(super) from: NodeId,
+    pub(super) to: NodeId,
+    pub(super) kind: MessageKind,
+    pub(super) is_reply: bool,
+}
+
+#[derive(Clone, Copy)]
+pub(crate) enum DropStep {
+    Lost,
+    /// By the message with this id.
+    Replaced(u64),
+    NotReplaced,
 }
 
 #[derive(Clone, Copy)]

@@ -2,8 +2,8 @@
 
 use super::requests::CLIENT;
 use super::step::{Step, WriteStep};
-use crate::close_up::{SEARCHED_ENTRIES, has_flushed_entry, log_of};
 use crate::cluster::Cluster;
+use crate::stage::{SEARCHED_ENTRIES, has_flushed_entry, log_of};
 use shardscope_core::event::EventKind;
 use shardscope_core::id::{NodeId, ShardId};
 use shardscope_core::raft::entry::Proposal;

@@ -7,6 +7,7 @@ mod cluster_state;
 mod expected_changes;
 mod figures;
 mod history;
+mod progress;
 mod quorum;
 mod ranges;
 mod recent_load;
@@ -26,6 +27,8 @@ use shardscope_core::runtime::Owner;
 use shardscope_engine::history::TrafficCounts;
 
 pub use history::ClusterHistory;
+pub(crate) use progress::Meters;
+pub use progress::PhaseProgress;
 pub(crate) use quorum::shard_without_quorum;
 pub(crate) use recent_load::Performance;
 pub use scene::{PendingRequest, SceneDetails};

@@ -43,6 +43,11 @@ impl RecentLoad {
         }
     }
 
+    /// When the last operation has succeeded.
+    pub(crate) fn last(&self) -> Option<Time> {
+        self.operations.back().map(|operation| operation.at)
+    }
+
     fn recent(&self, now: Time) -> impl Iterator<Item = &ServedOperation> {
         self.operations.iter().filter(move |operation| now.since(operation.at) <= WINDOW)
     }

@@ -4,11 +4,14 @@
 
 use super::load::{HotKeys, Load};
 use crate::command::Command;
-use crate::narrator::{ChallengeView, Commentary, StepCaption};
+use crate::narrator::{ChallengeView, Goal};
 use crate::options::Options;
 use shardscope_core::id::NodeId;
 use shardscope_core::runtime::Time;
 use shardscope_engine::cluster::TimedCommand;
+
+/// An upgrade takes a node off for at least this long.
+const UPGRADE_NS: u64 = 1_000_000_000;
 
 /// A task for the reader. The option `scenario` names it, so each recording of an attempt does too.
 #[derive(Debug)]
@@ -145,15 +148,23 @@ impl Challenge {
         ChallengeView { next: next.map(|it| (it.words.name, it.words.title)), ..self.words }
     }
 
-    /// Replaces the sentences before the reader's first command by the goal.
-    pub(crate) fn annotate(&self, commentary: &mut Commentary, commands: &[TimedCommand]) {
+    pub(crate) fn goal(&self, commands: &[TimedCommand]) -> Goal {
         let opening = commands.iter().take_while(|it| matches!(it.command, Command::Phase { .. }));
-        let began = Time::from_nanos(opening.clone().last().map_or(0, |it| it.time_ns));
-        let own_ns = commands.get(opening.count()).map(|it| it.time_ns);
-        let headline = commentary.steps.pop().filter(|_| own_ns.is_some());
-        commentary.steps.retain(|step| own_ns.is_some() && step.caption.told_ns >= own_ns);
-        commentary.steps.insert(0, StepCaption::of_challenge(&self.words, began));
-        commentary.steps.extend(headline);
-        commentary.challenge = Some(self.view());
+        let time = |timed: &TimedCommand| Time::from_nanos(timed.time_ns);
+        let began = opening.clone().last().map_or(Time::ZERO, time);
+        Goal { challenge: self.view(), began, own_from: commands.get(opening.count()).map(time) }
+    }
+
+    /// The nodes that were switched off for a second and have come back, if this challenge asks for that.
+    pub(crate) fn upgraded_nodes(&self, commands: &[TimedCommand]) -> Vec<u16> {
+        let is_asked = self.requirements.iter().any(|it| matches!(it, Requirement::AllUpgraded));
+        let upgraded =
+            commands.iter().enumerate().filter(|_| is_asked).filter_map(|(at, crash)| {
+                let Command::Crash { node } = crash.command else { return None };
+                let restart =
+                    commands[at..].iter().find(|it| it.command == Command::Restart { node })?;
+                (restart.time_ns >= crash.time_ns + UPGRADE_NS).then_some(node.0)
+            });
+        upgraded.collect()
     }
 }

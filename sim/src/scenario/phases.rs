@@ -14,27 +14,23 @@ use crate::cluster::Cluster;
 use crate::command::Command;
 use crate::error::CommandError;
 use crate::narrator::PhaseState;
-use crate::observer::{Narration, Observer};
+use crate::observer::{Meters, Narration, Observer, PhaseProgress};
 use crate::options::Options;
 use crate::phase::{ObservedReplica, PhasePlan, PlacementMismatch};
-use crate::view::{CaptionView, NextPhaseView, PhaseCostView, PhaseView, ScenarioView};
+use crate::view::{CaptionView, NextPhaseView, PhaseCostView, ScenarioView};
 use shardscope_core::client::Client;
 use shardscope_core::event::EventKind;
 use shardscope_core::id::{NodeId, ShardId};
 use shardscope_core::key::KeyRange;
 use shardscope_core::node::NodeStatus;
 use shardscope_core::placement::OperatorRequest;
-use shardscope_core::runtime::Time;
-use shardscope_core::trace::Digest;
+use shardscope_core::runtime::{Time, nanos};
 use shardscope_core::traffic::Traffic;
-use shardscope_core::wire::SentTotals;
 
 /// The progress of the phases.
 #[derive(Default)]
 pub(crate) struct Phases {
-    completed: u8,
-    running: Option<RunningPhase>,
-    costs: Vec<PhaseCost>,
+    progress: PhaseProgress,
     /// What the running phase waits for.
     unmet: Option<UnmetCondition>,
     /// Since when all keys can be read and written while phase 1 is running.
@@ -43,7 +39,7 @@ pub(crate) struct Phases {
     /// The phases that other commands have completed.
     done_by_hand: Vec<u8>,
     /// When the first such command since the last phase was given, and what had been sent by then.
-    manual_start: Option<(Time, SentTotals)>,
+    manual_start: Option<Meters>,
     /// The last event after which the running phase was checked.
     checked: u64,
     /// The built-in scenario of this run.
@@ -53,41 +49,6 @@ pub(crate) struct Phases {
 /// How long phase 1 waits for its shard to become hot after all keys are written. Six clients need one second. A
 /// single client never makes it hot.
 const HEATING: Duration = Duration::from_secs(3);
-
-struct RunningPhase {
-    phase: u8,
-    since: Time,
-    /// What had been sent before it started.
-    sent: SentTotals,
-}
-
-/// What a phase cost.
-#[derive(Clone, Debug)]
-struct PhaseCost {
-    phase: u8,
-    duration_ns: u64,
-    messages: u64,
-    bytes: u64,
-    unwritable_ns: u64,
-    round_trip_ns: u64,
-    digest: Digest,
-}
-
-impl PhaseCost {
-    fn view(&self, observer: &Observer, now: Time) -> PhaseCostView {
-        let cost = PhaseCostView {
-            phase: self.phase,
-            duration_ns: self.duration_ns,
-            messages: self.messages,
-            bytes: self.bytes,
-            unwritable_ns: self.unwritable_ns,
-            round_trip_ns: self.round_trip_ns,
-            digest: self.digest.to_string(),
-            ..PhaseCostView::default()
-        };
-        observer.history.cost(cost, now)
-    }
-}
 
 impl Phases {
     /// # Errors
@@ -109,7 +70,7 @@ impl Phases {
     }
 
     pub(crate) fn is_running(&self) -> bool {
-        self.running.is_some()
+        self.progress.running.is_some()
     }
 
     pub(crate) fn view(
@@ -118,23 +79,17 @@ impl Phases {
         observer: &Observer,
         captions: Vec<CaptionView>,
     ) -> Narration {
-        let now = cluster.runtime.now();
-        let phase = PhaseView {
-            completed: self.completed(),
-            running: self.running(),
-            names: PhasePlan::names(),
-            next: self.next_view(cluster),
-            waiting_for: self.waiting_for(cluster),
-            costs: self.costs.iter().map(|cost| cost.view(observer, now)).collect(),
-        };
+        let (next, waiting_for) = (self.next_view(cluster), self.waiting_for(cluster));
+        let phase = self.progress.view(next, waiting_for, &observer.history, cluster.runtime.now());
         Narration { phase, scenario: self.scenario.map(ScenarioView::from), captions }
     }
 
     /// What the next phase does; `None` if the run's options or shards do not fit the phases.
     fn next_view(&self, cluster: &Cluster) -> Option<NextPhaseView> {
         let options = &cluster.options;
-        let mut next = plan(options).next(self.completed).filter(|_| has_phases(cluster))?;
-        if self.completed == 2
+        let mut next =
+            plan(options).next(self.progress.completed).filter(|_| has_phases(cluster))?;
+        if self.progress.completed == 2
             && self.manual.has_own_layout
             && let Ok(child) = cluster.shard(PhasePlan::CHILD)
         {
@@ -150,16 +105,16 @@ impl Phases {
     }
 
     pub(crate) fn completed(&self) -> u8 {
-        self.completed
+        self.progress.completed
     }
 
     /// The running phase; 0 if none is running.
     pub(crate) fn running(&self) -> u8 {
-        self.running.as_ref().map_or(0, |r| r.phase)
+        self.progress.running.map_or(0, |(phase, _)| phase)
     }
 
     fn next_phase(&self) -> u8 {
-        self.completed + 1
+        self.progress.completed + 1
     }
 
     /// What the running phase waits for, in a sentence; empty if no phase is running.
@@ -176,7 +131,7 @@ impl Phases {
     /// What the running phase waits for. `is_awaited` is whether a script waits for its end.
     pub(crate) fn state(&self, is_awaited: bool) -> PhaseState {
         PhaseState {
-            awaited_since: self.running.as_ref().filter(|_| is_awaited).map(|it| it.since),
+            awaited_since: self.progress.running.filter(|_| is_awaited).map(|(_, start)| start.0),
             awaits_placement: matches!(self.unmet, Some(UnmetCondition::Placement)),
             awaited_node: self.awaited_node(),
         }
@@ -194,15 +149,15 @@ impl Phases {
         cluster: &Cluster,
         observer: &mut Observer,
     ) {
-        self.manual.note(command, self.completed.max(self.running()));
+        self.manual.note(command, self.progress.completed.max(self.running()));
         if matches!(
             command,
             Command::Split { .. } | Command::Move { .. } | Command::TransferLeader { .. }
         ) {
             let now = cluster.runtime.now();
             observer.history.before_change = Some(observer.history.load.performance(now));
-            if self.running.is_none() && self.manual_start.is_none() {
-                self.manual_start = Some((now, cluster.wire.sent()));
+            if !self.is_running() && self.manual_start.is_none() {
+                self.manual_start = Some(meters(cluster));
                 observer.history.forget_gaps();
             }
         }
@@ -214,7 +169,7 @@ impl Phases {
         cluster: &Cluster,
         observer: &mut Observer,
     ) -> Result<(), CommandError> {
-        if self.completed == 4 && self.done_by_hand.pop().is_some() {
+        if self.progress.completed == 4 && self.done_by_hand.pop().is_some() {
             return Ok(());
         }
         self.start(self.next_phase(), cluster, observer)
@@ -231,10 +186,10 @@ impl Phases {
         if self.done_by_hand.contains(&phase) {
             return Ok(());
         }
-        if let Some(running) = &self.running {
-            return refuse(format!("phase {} is still running", running.phase));
+        if self.is_running() {
+            return refuse(format!("phase {} is still running", self.running()));
         }
-        if self.completed == 4 {
+        if self.progress.completed == 4 {
             return refuse("all four phases are complete: reset to see them again".into());
         }
         if !(1..=4).contains(&phase) {
@@ -248,8 +203,7 @@ impl Phases {
         }
         self.submit(phase, cluster)?;
         observer.history.forget_gaps();
-        self.running =
-            Some(RunningPhase { phase, since: cluster.runtime.now(), sent: cluster.wire.sent() });
+        self.progress.running = Some((phase, meters(cluster)));
         cluster.trace.record(EventKind::PhaseStarted { phase });
         Ok(())
     }
@@ -315,13 +269,8 @@ impl Phases {
             && self.manual.complete(self.next_phase(), cluster, &observer.history)
             && has_phases(cluster)
         {
-            let phase = self.next_phase();
-            let (since, sent) = self
-                .manual_start
-                .take()
-                .unwrap_or_else(|| (cluster.runtime.now(), cluster.wire.sent()));
-            self.done_by_hand.push(phase);
-            self.complete(&RunningPhase { phase, since, sent }, cluster, observer);
+            self.done_by_hand.push(self.next_phase());
+            self.complete(self.manual_start.unwrap_or_else(|| meters(cluster)), cluster, observer);
         }
     }
 
@@ -334,27 +283,26 @@ impl Phases {
         if matches!(self.unmet, Some(UnmetCondition::Replica(_))) {
             restore_layout(self.running(), cluster);
         }
-        if let Some(running) = self.running.take_if(|_| self.unmet.is_none()) {
-            self.complete(&running, cluster, observer);
+        if let Some((_, start)) = self.progress.running.filter(|_| self.unmet.is_none()) {
+            self.complete(start, cluster, observer);
         }
     }
 
-    fn complete(&mut self, running: &RunningPhase, cluster: &Cluster, observer: &Observer) {
-        let (phase, sent) = (running.phase, cluster.wire.sent());
-        let round_trip = cluster.wire.mean_round_trip(cluster.options.nodes);
-        cluster.trace.record(EventKind::PhaseCompleted { phase });
-        self.costs.push(PhaseCost {
-            phase,
-            duration_ns: cluster.runtime.now().as_nanos() - running.since.as_nanos(),
-            messages: sent.messages - running.sent.messages,
-            bytes: sent.bytes - running.sent.bytes,
-            unwritable_ns: observer.history.longest_gap(cluster.runtime.now()),
-            round_trip_ns: u64::try_from(round_trip.as_nanos()).unwrap_or(u64::MAX),
-            digest: cluster.trace.digest(),
-        });
-        self.completed = phase;
+    fn complete(&mut self, start: Meters, cluster: &Cluster, observer: &Observer) {
+        cluster.trace.record(EventKind::PhaseCompleted { phase: self.next_phase() });
+        let rest = PhaseCostView {
+            round_trip_ns: nanos(cluster.wire.mean_round_trip(cluster.options.nodes)),
+            digest: cluster.trace.digest().to_string(),
+            ..PhaseCostView::default()
+        };
+        self.progress.complete(start, meters(cluster), &observer.history, rest);
         self.manual_start = None;
     }
+}
+
+fn meters(cluster: &Cluster) -> Meters {
+    let sent = cluster.wire.sent();
+    (cluster.runtime.now(), sent.messages, sent.bytes)
 }
 
 /// Moves the shards back to the nodes that the phase needs. Placement may have replaced some that were down.

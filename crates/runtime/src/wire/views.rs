@@ -25,8 +25,10 @@ pub struct MessageView {
     /// The shard that it is about; `None` for messages of placement.
     pub shard: Option<u64>,
     /// The sender: `n1`, `c1` or `placement`.
+    #[cfg_attr(feature = "types", ts(type = "`n${number}` | `c${number}` | 'placement'"))]
     pub from: String,
     /// The receiver: `n1`, `c1` or `placement`.
+    #[cfg_attr(feature = "types", ts(type = "`n${number}` | `c${number}` | 'placement'"))]
     pub to: String,
     /// When it was sent.
     pub sent_ns: u64,

@@ -2,9 +2,9 @@
 
 use super::Sentence;
 use crate::checker::display_value;
-use crate::close_up::{Exchange, Subject};
-use crate::narrator::requests::CLIENT;
 use crate::narrator::step::{RequestStep, Reroute};
+use crate::narrator::topic::Topic;
+use crate::stage::{Exchange, Subject};
 use shardscope_core::client::Client;
 use shardscope_core::event::OperationOutcome;
 use shardscope_core::id::ClientId;
@@ -14,58 +14,54 @@ use shardscope_runtime::time_text::span;
 const FIGURES: &str =
     "Each figure covers one second of this run: one before the change, and the last one.";
 
-pub(super) fn request(exchanges: &[Exchange], step: RequestStep) -> Sentence {
-    let newest = exchanges.last().expect("a step has its request");
-    let mut sentence = match step {
+pub(super) fn request(newest: &Exchange, step: RequestStep) -> Sentence {
+    let sentence = match step {
         RequestStep::Queued => Sentence::new(
-            "request",
+            Topic::Request,
             format!("Client 1 will **{}**.", task(newest)),
             "A client sends one request at a time, so it finishes the earlier ones first.",
         ),
         RequestStep::Late { has_begun } => {
             let cause = if has_begun { "" } else { ", because an earlier request has no answer" };
             Sentence::new(
-                "late",
+                Topic::Late,
                 format!("Client 1 is **still waiting** to {}{cause}.", task(newest)),
                 "A client sends one request at a time, and keeps trying.",
             )
         }
         RequestStep::Answered => answer(newest),
     };
-    sentence.past.exchanges = exchanges.to_vec();
-    sentence.shows(Subject::Key(CLIENT, newest.key))
+    sentence.shows(Subject::Key(newest.key))
 }
 
 pub(super) fn written(client: ClientId, exchange: Exchange) -> Sentence {
-    let mut sentence = Sentence::new(
-        "written",
+    Sentence::new(
+        Topic::Written,
         format!(
             "Client {} has **found the leader**, and its write to key {} is done.",
             client.0, exchange.key
         ),
         "A client retries a write with the same serial number, so it is applied only once. A value such as c2·57 \
          is what client 2 wrote with its request 57.",
-    );
-    sentence.past.exchanges.push(exchange);
-    sentence
-        .with_names("raft.client_write(operation)", "NotLeader")
-        .shows(Subject::Key(client, exchange.key))
+    )
+        .with_names(("raft.client_write(operation)", "client_write"), "NotLeader")
+        .shows(Subject::Key(exchange.key))
 }
 
-pub(super) fn reroute(Reroute { client, shard, version }: Reroute) -> Sentence {
+pub(super) fn reroute(Reroute { client, version }: Reroute) -> Sentence {
     Sentence::new(
-        "stale-route",
+        Topic::StaleRoute,
         format!("An **old route** is refused. Client {} updates it and retries.", client.0),
         "A route is a client's cached key range of a shard, with its version. A split or a merge raises the version, \
          and a request with the old one has no effect. So nothing is lost, and nothing is applied twice.",
     )
-    .with_names("", "EpochNotMatch")
-    .shows(Subject::Routes(client, shard, version))
+    .in_tikv("EpochNotMatch")
+    .shows(Subject::Routes(client, version))
 }
 
 pub(super) fn load(is_on: bool) -> Sentence {
     Sentence::new(
-        "load",
+        Topic::Load,
         format!("The clients **{}** sending requests.", if is_on { "start" } else { "stop" }),
         "Each client waits for its answer before it sends the next request.",
     )
@@ -73,14 +69,14 @@ pub(super) fn load(is_on: bool) -> Sentence {
 
 pub(in crate::narrator) fn throughput(before: u64, after: u64) -> Sentence {
     let text = format!("Throughput went from **{before}** to **{after}** requests/s.");
-    Sentence::new("benefit", text, FIGURES).shows(Subject::Throughput(before, after))
+    Sentence::new(Topic::Benefit, text, FIGURES)
 }
 
 pub(in crate::narrator) fn latency(client: ClientId, before_ns: u64, after_ns: u64) -> Sentence {
     let (client, before, after) = (client.0, span(before_ns), span(after_ns));
     let text =
         format!("The median latency of client {client} went from **{before}** to **{after}**.");
-    Sentence::new("benefit", text, FIGURES).shows(Subject::Latency(before_ns, after_ns))
+    Sentence::new(Topic::Benefit, text, FIGURES)
 }
 
 /// What a client is asked to do: `read key 7`.
@@ -99,14 +95,14 @@ fn answer(reply: &Exchange) -> Sentence {
     let (request, took) = (task(reply), span(took_ns));
     if let (Some(Answer::Value(Some(old))), Some(new)) = (reply.answer, reply.missed_value) {
         return Sentence::new(
-            "stale-read",
+            Topic::StaleRead,
             format!("Client 1 reads key {key}, and gets **the old value**: {old}, not {new}."),
             "The value was overwritten before the read began, and the client was told so.",
         );
     }
     if let Some(new) = reply.missed_value {
         return Sentence::new(
-            "answer",
+            Topic::Answer,
             format!("Client 1 is told that key {key} is **empty**, although it wrote {new}."),
             "That write was done before the read began, and nothing has deleted the key.",
         );
@@ -141,7 +137,7 @@ fn answer(reply: &Exchange) -> Sentence {
         (None, _) => format!("Client 1 **could not** {request}, and gave up after {took}."),
     };
     Sentence::new(
-        "answer",
+        Topic::Answer,
         text,
         "The time includes the wait for the client's earlier requests, the node's queue, and any retries.",
     )

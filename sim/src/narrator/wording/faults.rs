@@ -1,69 +1,71 @@
 //! The sentences of faults, elections and setbacks, and the background of scenarios.
 
 use super::{Sentence, clients};
-use crate::close_up::{Subject, Which};
 use crate::narrator::nodes::Nodes;
-use crate::narrator::step::{Background, ElectionStep, Setback};
+use crate::narrator::step::{Background, DropStep, ElectionStep, Flight, Setback};
+use crate::narrator::topic::Topic;
 use crate::phase::PhasePlan;
+use crate::stage::{Subject, Which};
 use shardscope_core::event::{EntryKind, PlacementStep, Refusal};
 use shardscope_core::id::{NodeId, ShardId};
 use shardscope_core::placement::{NodeState, RequestResult};
 use shardscope_core::raft::types::Entry;
+use shardscope_core::traffic::MessageKind;
 
 pub(super) fn election(shard: ShardId, step: &ElectionStep) -> Sentence {
     match *step {
         ElectionStep::Silence(nodes) => Sentence::new(
-            "silence",
+            Topic::Silence,
             format!("With **no heartbeat** in {shard}, {} to time out.", nodes.and("begins", "begin")),
             "A follower cannot tell a dead leader from a slow one. It waits for the leader's lease to expire, and \
              then for a random time, so that one follower is usually first. Until then, writes wait.",
         )
-        .with_names("Config::election_timeout_min", "raft-election-timeout-ticks")
-        .shows(Subject::Timeouts(shard)),
+        .with_names(("Config::election_timeout_min", "Config::election_timeout_min"), "raft-election-timeout-ticks")
+        .shows(Subject::Log(shard)),
         ElectionStep::HalfLost(node) => Sentence::new(
-            "half-lost",
+            Topic::HalfLost,
             format!("{shard} has **two voters** and needs both, so it stops while {node} is down."),
             "A majority of two is two, so a second replica survives no more failures than one. Three voters survive \
              one. Adding a voter needs a majority too, so the node has to come back first.",
         )
-        .with_names("", "max-replicas")
+        .in_tikv("max-replicas")
         .shows(Subject::Voters(shard)),
         ElectionStep::PreVote(node) => Sentence::new(
-            "pre-vote",
+            Topic::PreVote,
             format!("{node} **times out**, and asks whether the others would elect it."),
             "This is a pre-vote, and changes no term. A replica says no if it has a newer log, or has heard from \
              a leader recently.",
         )
-        .with_names("", "MsgRequestPreVote")
-        .shows_in_flight(Subject::Timeouts(shard))
+        .in_tikv("MsgRequestPreVote")
+        .shows_in_flight(Subject::Log(shard))
         .on([node]),
         ElectionStep::Campaign { node, term } => Sentence::new(
-            "campaign",
+            Topic::Campaign,
             format!("{node} starts term {term} as a **candidate**, and asks for votes."),
             "Terms number the elections of a shard. The candidate votes for itself, and needs a majority.",
         )
-        .with_names("RaftNetworkV2::vote", "MsgRequestVote")
+        .with_names(("RaftNetworkV2::vote", "RaftNetworkV2::vote"), "MsgRequestVote")
         .shows_in_flight(Subject::Votes(shard, node))
         .on([node]),
         ElectionStep::Vote { voter, candidate, is_granted } => Sentence::new(
-            "vote",
+            Topic::Vote,
             format!("{voter} **{}** for {candidate}.", if is_granted { "votes" } else { "does not vote" }),
             "A replica saves its vote on disk before it answers. It refuses if it has a newer log, has already \
              voted in this term, or has heard from a leader recently.",
         )
-        .with_names("Raft::vote", "MsgRequestVoteResponse")
+        .with_names(("Raft::vote", "Raft::vote"), "MsgRequestVoteResponse")
         .shows(Subject::Votes(shard, candidate))
         .on([voter]),
         ElectionStep::Won(node) => Sentence::new(
-            "won",
+            Topic::Won,
             format!("**{node}** has a majority of the votes, and now leads {shard}."),
             "It commits an empty entry in its own term, and then takes writes. Waiting clients find it when they retry.",
         )
-        .with_names("", "become_leader")
+        .in_tikv("become_leader")
         .shows(Subject::Votes(shard, node))
         .on([node]),
         ElectionStep::NotWon(node) => Sentence::new(
-            "not-won",
+            Topic::NotWon,
             format!("{node} has **not** won an election in {shard}."),
             "A candidate needs a majority. Voters refuse while they hear from a leader, or if their log is newer.",
         ),
@@ -80,24 +82,62 @@ pub(super) fn divergence(
     let noun = if count == 1 { "entry" } else { "entries" };
     let (topic, text) = match is_overwritten {
         false => (
-            "diverged",
+            Topic::Diverged,
             format!(
                 "{node} has **{count} {noun}** that no majority stored, and that cannot commit."
             ),
         ),
         true => (
-            "overwritten",
+            Topic::Overwritten,
             format!("{node} follows the new leader, whose log **overwrites** its {count} {noun}."),
         ),
     };
     let details = "These entries were never committed, so no client was told that they are done. The clients send \
                    their writes again, to the new leader.";
     let mut sentence = Sentence::new(topic, text, details);
-    sentence.past.entries = entries.to_vec();
+    sentence.entries = entries.to_vec();
     sentence
-        .with_names("RaftLogStorage::truncate_after", "")
+        .with_names(("RaftLogStorage::truncate_after", "RaftLogStorage::truncate_after"), "")
         .shows(Subject::Divergence(shard, node))
         .on([node])
+}
+
+pub(super) fn dropped(
+    Flight { shard, from, to, kind, is_reply }: Flight,
+    step: DropStep,
+) -> Sentence {
+    let what = match kind {
+        _ if is_reply => "reply".into(),
+        MessageKind::Append => "log entry".into(),
+        MessageKind::Heartbeat | MessageKind::Snapshot => kind.to_string(),
+        _ => format!("{kind} request"),
+    };
+    let details = "Raft expects lost messages. A leader repeats whatever a follower has not confirmed, and a follower \
+                   times out only after many missing heartbeats.";
+    let sentence = match step {
+        DropStep::Lost => Sentence::new(
+            Topic::Dropped,
+            format!("A {what} from {from} to {to} is **lost**. Neither node is told."),
+            details,
+        ),
+        DropStep::Replaced(id) => {
+            let text = match kind {
+                MessageKind::Append if !is_reply => {
+                    format!("{from} sends {to} the lost entry **again**.")
+                }
+                _ => format!("{from} sends {to} **another {what}**, which replaces the lost one."),
+            };
+            return Sentence::new(Topic::Resent, text, details)
+                .shows_in_flight(Subject::Message(shard, id))
+                .on([from, to]);
+        }
+        DropStep::NotReplaced => Sentence::new(
+            Topic::NotResent,
+            format!("{from} has sent {to} **no other {what}** for a second."),
+            details,
+        ),
+    };
+    sentence.shows(Subject::Log(shard)).on([from, to])
 }
 
 /// The scenarios inject their faults into the first shard.
@@ -106,80 +146,80 @@ pub(super) fn background(step: Background) -> Sentence {
     let voters = Subject::Voters(PhasePlan::PARENT);
     match step {
         Background::Crashed(node) => Sentence::new(
-            "crash",
+            Topic::Crash,
             format!("**{node} crashes**, and keeps only what its disk has flushed."),
             "Acknowledged writes are safe, because a majority has flushed them. A leader forgets that it led.",
         )
-        .with_names("", "store down")
+        .in_tikv("store down")
         .shows(voters)
         .on([node]),
         Background::Restarted(node) => Sentence::new(
-            "restart",
+            Topic::Restart,
             format!("{node} is back, as a **follower**."),
             "It starts with the vote and the log on its disk. It cannot know what has happened meanwhile, so it no \
              longer claims to lead.",
         )
-        .with_names("Raft::new(…) on what the disk holds", "peer recovered")
-        .shows(Subject::Lag(PhasePlan::PARENT))
+        .with_names(("Raft::new(…) on what the disk holds", "Raft::new"), "peer recovered")
+        .shows(Subject::Log(PhasePlan::PARENT))
         .on([node]),
         Background::Isolated(node) => Sentence::new(
-            "isolated",
+            Topic::Isolated,
             format!("**{node} is cut off** from the other nodes. Clients can still reach it."),
             "A node that is cut off commits nothing. A leader may believe that it leads until its lease expires, \
              and with lease reads it keeps answering reads for that long.",
         )
-        .with_names("", "leader lease")
+        .in_tikv("leader lease")
         .shows(voters)
         .on([node]),
         Background::Healed => Sentence::new(
-            "healed",
+            Topic::Healed,
             "The links **work again**.",
             "A replica learns what it has missed only from the leader's next message.",
         )
-        .shows(Subject::Lag(PhasePlan::PARENT)),
+        .shows(Subject::Log(PhasePlan::PARENT)),
         Background::ClocksAhead(nodes) => Sentence::new(
-            "clocks",
+            Topic::Clocks,
             format!("Time jumps ahead on {nodes}, so there the leader's **lease ends early**."),
             "A lease is the followers' promise to elect no other leader for a while. Each node measures it with its \
              own clock.",
         )
-        .with_names("raft.get_read_linearizer(ReadPolicy::LeaseRead)", "LeaseRead")
-        .shows(Subject::Clocks)
+        .with_names(("raft.get_read_linearizer(ReadPolicy::LeaseRead)", "get_read_linearizer"), "LeaseRead")
+        .shows(Subject::Clocks(PhasePlan::PARENT))
         .on(nodes.iter()),
         Background::Written(client, exchange) => clients::written(client, exchange),
         Background::Rerouted(reroute) => clients::reroute(reroute),
         Background::Compacted(shard, node) => Sentence::new(
-            "compacted",
+            Topic::Compacted,
             format!("The log **keeps growing**. {node} saves a snapshot, to delete old entries."),
             "A replica that needs deleted entries gets a snapshot instead.",
         )
-        .with_names("Config::snapshot_policy", "CompactLog")
-        .shows(Subject::Lag(shard))
+        .with_names(("Config::snapshot_policy", "Config::snapshot_policy"), "CompactLog")
+        .shows(Subject::Log(shard))
         .about(shard),
         Background::Hot(shard) => Sentence::new(
-            "is-hot",
+            Topic::IsHot,
             format!("**{shard}** is hot: its clients wait in **one queue**."),
             "The shard was hot in four reports in a row. Placement samples its keys to find the split that halves \
              the load.",
         )
-        .with_names("", "AutoSplitController, split.qps-threshold")
+        .in_tikv("AutoSplitController, split.qps-threshold")
         .about(shard),
         Background::Woke(shard) => Sentence::new(
-            "woke",
+            Topic::Woke,
             format!("A request **wakes** {shard}, which starts from its disk."),
             "Its leader asks for votes at once, without an election timeout. So the request takes only a few more \
              round trips.",
         )
-        .with_names("Raft::new(…)", "hibernated region")
+        .with_names(("Raft::new(…)", "Raft::new"), "hibernated region")
         .shows(Subject::Ranges(shard, shard))
         .about(shard),
         Background::Slept(shard) => Sentence::new(
-            "slept",
+            Topic::Slept,
             format!("{shard} is idle, and **falls asleep**."),
             "Its leader asks the followers first: they sleep only if they have the whole log. Nodes exchange one \
              heartbeat for all sleeping shards.",
         )
-        .with_names("", "GroupState::Idle")
+        .in_tikv("GroupState::Idle")
         .shows(Subject::Ranges(shard, shard))
         .about(shard),
     }
@@ -188,29 +228,29 @@ pub(super) fn background(step: Background) -> Sentence {
 pub(super) fn setback(shard: ShardId, setback: &Setback) -> Sentence {
     match setback {
         Setback::SplitLost { first, again } => Sentence::new(
-            "split-lost",
+            Topic::SplitLost,
             format!("The split entry of {first} was **lost**, so {again} proposes a new one."),
             "The first entry was never committed, and the new leader's log does not have it. Placement repeats its \
              order until the split is applied.",
         )
         .shows_in_flight(Subject::Entry(shard, Which::Proposed(EntryKind::Split))),
         Setback::MergeCancelled(why) => Sentence::new(
-            "merge-cancelled",
+            Topic::MergeCancelled,
             format!("The merge is **cancelled**: {why}."),
             "Both shards remain, and neither is frozen. A merge needs every replica, not only a majority.",
         )
-        .with_names("", "RollbackMerge"),
+        .in_tikv("RollbackMerge"),
         Setback::LearnerGivenUp(node) => Sentence::new(
-            "learner-given-up",
-            format!("Placement **gives up** on {node} as a learner of {shard}: it is not catching up."),
+            Topic::LearnerGivenUp,
+            format!("The placement scheduler **gives up** on {node}, a slow learner of {shard}."),
             "Placement removes the learner. It may try the same node again later, with a new replica.",
         ),
         Setback::Replacing { lost, state, spare } => Sentence::new(
-            "replacing",
-            format!("{lost} {}. Placement **replaces** it with {spare} in {shard}.", trouble(*state)),
+            Topic::Replacing,
+            format!("{lost} {}. The scheduler **replaces** it with {spare} in {shard}.", trouble(*state)),
             "The new replica gets the data and a vote first. Then the old one is removed.",
         )
-        .with_names("", "max-store-down-time"),
+        .in_tikv("max-store-down-time"),
         Setback::Refused(step, why) => {
             let step = match step {
                 PlacementStep::Promote { nodes } => format!("give {} a vote", Nodes::of(nodes)),
@@ -223,13 +263,13 @@ pub(super) fn setback(shard: ShardId, setback: &Setback) -> Sentence {
                 other => other.to_string(),
             };
             Sentence::new(
-                "refused",
+                Topic::Refused,
                 format!("{shard} **cannot** {step}, because {why}."),
                 "The step was refused before it changed anything.",
             )
         }
         Setback::TransferFailed(node) => Sentence::new(
-            "transfer-failed",
+            Topic::TransferFailed,
             format!("{node} has **not** taken over {shard}."),
             "A transfer needs a working leader, and a successor that reaches a majority.",
         ),
@@ -239,10 +279,10 @@ pub(super) fn setback(shard: ShardId, setback: &Setback) -> Sentence {
                 RequestResult::Unknown => "The result of the command is **unknown**.".into(),
                 _ => format!("The command was **{word}**."),
             };
-            Sentence::new("not-carried-out", text, format!("The reason: {}.", reason.unwrap_or_default()))
+            Sentence::new(Topic::NotCarriedOut, text, format!("The reason: {}.", reason.unwrap_or_default()))
         }
         Setback::Stuck(note) => Sentence::new(
-            "stuck",
+            Topic::Stuck,
             format!("The change of {shard} is **stuck** for now."),
             format!("Placement has stored the request, and continues when it can. It reports: “{note}”."),
         ),

@@ -4,7 +4,8 @@ use std::time::Duration;
 
 use super::{Hold, Sentence};
 use crate::checker::display_value;
-use crate::close_up::Exchange;
+use crate::narrator::topic::Topic;
+use crate::stage::Exchange;
 use shardscope_core::id::NodeId;
 use shardscope_core::operation::Answer;
 use shardscope_core::runtime::{Time, nanos};
@@ -15,7 +16,7 @@ const HOLD: Hold = Hold::After(Duration::from_millis(1));
 
 pub(in crate::narrator) fn own(text: &str, details: &str, node: Option<NodeId>) -> Sentence {
     let name = node.map(|node| node.to_string()).unwrap_or_default();
-    Sentence { hold: HOLD, ..Sentence::new("lesson", text.replace("{node}", &name), details) }
+    Sentence { hold: HOLD, ..Sentence::new(Topic::Lesson, text.replace("{node}", &name), details) }
 }
 
 pub(in crate::narrator) fn verdict(last: &Exchange, details: &str, now: Time) -> Sentence {
@@ -35,5 +36,5 @@ pub(in crate::narrator) fn verdict(last: &Exchange, details: &str, now: Time) ->
             format!("After {waited}, the client's {request} still has **no answer**.")
         }
     };
-    Sentence::new("verdict", text, details)
+    Sentence::new(Topic::Verdict, text, details)
 }

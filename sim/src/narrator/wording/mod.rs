@@ -11,26 +11,33 @@ use std::time::Duration;
 
 use super::nodes::Nodes;
 use super::step::Step;
-use crate::close_up::{Remembered, Subject};
+use super::topic::Topic;
+use crate::stage::Subject;
 use crate::view::CaptionView;
 pub(super) use clients::{latency, throughput};
 pub(super) use lessons::{own, verdict};
 pub(super) use phases::{FIGURES, of_phase, script_waits};
 use shardscope_core::id::{NodeId, ShardId};
+use shardscope_core::raft::types::Entry;
 use shardscope_core::runtime::Time;
 
+/// A call of OpenRaft as the code has it, and its item in OpenRaft's documentation.
+type Call = (&'static str, &'static str);
+
 /// The words of a step, and what its picture shows. `**…**` marks important words.
+#[derive(Clone)]
 pub(super) struct Sentence {
-    pub(super) topic: &'static str,
+    pub(super) topic: Topic,
     pub(super) text: String,
     pub(super) details: String,
     /// The OpenRaft call behind it, and TiKV's term.
-    pub(super) names: (&'static str, &'static str),
+    pub(super) names: (Call, &'static str),
     pub(super) shard: Option<ShardId>,
     pub(super) nodes: Nodes,
     /// `None` keeps the subject of the sentence before it.
     pub(super) subject: Option<Subject>,
-    pub(super) past: Remembered,
+    /// The entries that are the subject. The logs may lose them.
+    pub(super) entries: Vec<Entry>,
     pub(super) hold: Hold,
 }
 
@@ -43,20 +50,16 @@ pub(super) enum Hold {
 }
 
 impl Sentence {
-    pub(super) fn new(
-        topic: &'static str,
-        text: impl Into<String>,
-        details: impl Into<String>,
-    ) -> Self {
+    pub(super) fn new(topic: Topic, text: impl Into<String>, details: impl Into<String>) -> Self {
         Self {
             topic,
             text: text.into(),
             details: details.into(),
-            names: ("", ""),
+            names: (("", ""), ""),
             shard: None,
             nodes: Nodes::default(),
             subject: Some(Subject::Load),
-            past: Remembered::default(),
+            entries: Vec::new(),
             hold: Hold::After(Duration::ZERO),
         }
     }
@@ -67,15 +70,19 @@ impl Sentence {
             phase,
             say: self.text.clone(),
             more: self.details.clone(),
-            call: self.names.0.into(),
+            call: self.names.0.0.into(),
             tikv: self.names.1.into(),
             told_ns: Some(at.as_nanos()),
             statement: None,
         }
     }
 
-    fn with_names(self, call: &'static str, tikv: &'static str) -> Self {
+    fn with_names(self, call: Call, tikv: &'static str) -> Self {
         Self { names: (call, tikv), ..self }
+    }
+
+    fn in_tikv(self, term: &'static str) -> Self {
+        self.with_names(("", ""), term)
     }
 
     fn about(self, shard: ShardId) -> Self {
@@ -111,7 +118,8 @@ pub(super) fn of(step: &Step) -> Sentence {
             changes::merge(left, right, index, step).about(right)
         }
         Step::Drain(node, ref step) => changes::drain(node, step),
-        Step::Request(ref exchanges, step) => clients::request(exchanges, step),
+        Step::Request(ref exchange, step) => clients::request(exchange, step),
+        Step::Drop(flight, step) => faults::dropped(flight, step).about(flight.shard),
         Step::Write(shard, ref entry, step) => serving::write(shard, entry, step).about(shard),
         Step::Confirming(shard, node) => serving::confirming(shard, node).about(shard),
         Step::Load { is_on } => clients::load(is_on),

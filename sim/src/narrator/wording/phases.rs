@@ -3,10 +3,11 @@
 use std::time::Duration;
 
 use super::{Hold, Sentence, of};
-use crate::close_up::{Subject, Which};
 use crate::narrator::nodes::Nodes;
 use crate::narrator::step::{PhaseResult, PhaseStep, Step};
+use crate::narrator::topic::Topic;
 use crate::phase::PhasePlan;
+use crate::stage::{Subject, Which};
 use crate::view::{PhaseView, View};
 use shardscope_engine::statements::{leaders_text, list};
 
@@ -17,39 +18,39 @@ pub(in crate::narrator) fn of_phase(step: PhaseStep) -> Sentence {
     let shard = PhasePlan::PARENT;
     match step {
         PhaseStep::Start => Sentence::new(
-            "start",
+            Topic::Start,
             "Five nodes. Three of them store **every key**; two are idle.",
             "All keys form one shard, shard_a: a key range with its own Raft group. n1, n2 and n3 each hold a \
              replica of it.",
         )
-        .with_names("Raft::new(id, config, network, log_store, state_machine)", "Region, Peer, Store")
+        .with_names(("Raft::new(id, config, network, log_store, state_machine)", "Raft::new"), "Region, Peer, Store")
         .shows(Subject::Ranges(shard, shard)),
         PhaseStep::Elected(node) => Sentence::new(
-            "leader",
+            Topic::Leader,
             format!("**{node}** has won the election and is the leader."),
             "Every write goes through the leader, which appends it to its own log and sends it to the followers.",
         )
-        .with_names("raft.trigger().elect(false)", "campaign")
+        .with_names(("raft.trigger().elect(false)", "elect"), "campaign")
         .shows(Subject::Votes(shard, node))
         .about(shard),
         PhaseStep::Committed { index } => Sentence::new(
-            "commit",
+            Topic::Commit,
             "A write is **committed** once two of three replicas have stored it.",
             "The leader knows that first, and applies the entry to its data. The followers learn it from its next \
              message. Any one node can now fail without losing the write.",
         )
-        .with_names("raft.client_write(operation)", "Propose, Commit, Apply")
-        .shows(Subject::Quorum(shard, Which::At(index))),
+        .with_names(("raft.client_write(operation)", "client_write"), "Propose, Commit, Apply")
+        .shows(Subject::Entry(shard, Which::At(index))),
         PhaseStep::Split(cut, step) => of(&Step::Split(cut, step)),
         PhaseStep::Move(step) => of(&Step::Move(PhasePlan::CHILD, step)),
         PhaseStep::End { phase: 1, leaders, keys, .. } => Sentence { hold: FIGURES, ..hot(leaders, keys) },
         PhaseStep::End { phase: phase @ (2 | 3), result: PhaseResult::OwnLayout, .. } => Sentence::new(
-            if phase == 2 { "own-split" } else { "own-learners" },
+            if phase == 2 { Topic::OwnSplit } else { Topic::OwnLearners },
             format!("Phase {phase} is **complete**, with your changes."),
             "The next phase continues from this layout.",
         ),
         PhaseStep::End { phase: 2, leaders, .. } => Sentence::new(
-            "two-shards",
+            Topic::TwoShards,
             match leaders.len() {
                 1 => format!("Two shards, but **{leaders}** leads both: there is still **one queue**."),
                 _ => format!("There are **two shards** now, and {leaders} lead them."),
@@ -57,16 +58,16 @@ pub(in crate::narrator) fn of_phase(step: PhaseStep) -> Sentence {
             "Both shards are still on the same nodes. Another leader would help only in part, because each node \
              also works as a follower. But each shard can now move on its own.",
         )
-        .with_names("", "balance-region scheduler")
+        .in_tikv("balance-region scheduler")
         .about(PhasePlan::CHILD),
         PhaseStep::End { phase: 3, .. } => Sentence::new(
-            "caught-up",
+            Topic::CaughtUp,
             "n4 and n5 have **caught up** to within a few entries, and can safely vote.",
             "A learner has caught up if it is only a few entries behind the leader. It can then acknowledge new \
              entries at once. So it no longer delays a majority that includes it.",
         )
-        .with_names("raft.metrics().replication", "pending_peers is empty")
-        .shows(Subject::Lag(PhasePlan::CHILD))
+        .with_names(("raft.metrics().replication", "replication"), "pending_peers is empty")
+        .shows(Subject::Log(PhasePlan::CHILD))
         .on(PhasePlan::NEW_NODES)
         .about(PhasePlan::CHILD),
         PhaseStep::End { leaders, result, .. } => Sentence { hold: FIGURES, ..won_back(leaders, result) },
@@ -75,11 +76,11 @@ pub(in crate::narrator) fn of_phase(step: PhaseStep) -> Sentence {
 
 fn hot(leaders: Nodes, keys: u64) -> Sentence {
     Sentence::new(
-        "hot",
+        Topic::Hot,
         leaders_text(&leaders.iter().map(|node| node.0).collect::<Vec<_>>(), keys),
         "Adding nodes does not help yet: a shard has one leader, and every request goes through it.",
     )
-    .with_names("raft.metrics()", "load-based split")
+    .with_names(("raft.metrics()", "metrics"), "load-based split")
 }
 
 fn won_back(leaders: Nodes, result: PhaseResult) -> Sentence {
@@ -110,7 +111,7 @@ fn won_back(leaders: Nodes, result: PhaseResult) -> Sentence {
              has only two replicas: if one fails, its keys are unavailable.",
         ),
     };
-    Sentence::new("won-back", text, details)
+    Sentence::new(Topic::WonBack, text, details)
 }
 
 pub(in crate::narrator) fn script_waits(view: &View, awaits_placement: bool) -> Sentence {
@@ -118,9 +119,9 @@ pub(in crate::narrator) fn script_waits(view: &View, awaits_placement: bool) -> 
     let rule = "A line after a phase runs only when that phase is complete, unless it begins with a time, as in “at 5 s”.";
     let waits = format!("The script **waits** for phase {running}");
     if !awaits_placement {
-        return Sentence::new("script-waits", format!("{waits}: {waiting_for}."), rule);
+        return Sentence::new(Topic::ScriptWaits, format!("{waits}: {waiting_for}."), rule);
     }
     let cut = if view.links.iter().any(|link| link.cut) { ", and links are still cut" } else { "" };
     let details = format!("{rule} Placement reports: “{waiting_for}”.");
-    Sentence::new("script-waits", format!("{waits} to finish{cut}."), details)
+    Sentence::new(Topic::ScriptWaits, format!("{waits} to finish{cut}."), details)
 }

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use serde::Serialize;
 
+use crate::checker::display_value;
 use crate::cluster::Cluster;
 use shardscope_core::event::EventKind;
 use shardscope_core::key::{Key, KeyRange};
@@ -16,6 +17,8 @@ use shardscope_core::traffic::Endpoint;
 
 /// The most cells of the whole key space. By default, each key has its own.
 const CELLS_MAX: u64 = 200;
+/// With at most this many keys, a cell has room for its value.
+const VALUES_MAX: u64 = 8;
 /// A value picks one of these shades, so that equal data form an equal pattern.
 const SHADES: [char; 3] = ['1', '2', '3'];
 const NO_VALUE: char = '0';
@@ -47,6 +50,8 @@ pub struct ReplicaKeys {
     pub replica: u64,
     /// Its data.
     pub block: KeyBlock,
+    /// In a small key space, each key that it stores, with its value. That includes keys outside its range.
+    pub values: Vec<(u64, String)>,
     /// The keys that it has just changed.
     pub written: Vec<u64>,
     /// Whether it has just applied a split.
@@ -72,11 +77,16 @@ pub struct SnapshotKeys {
 pub(super) struct Cells {
     first_key: u64,
     pub(super) keys_per_cell: u64,
+    pub(super) shows_values: bool,
 }
 
 impl Cells {
     pub(super) fn new(space: KeyRange) -> Self {
-        Self { first_key: space.start.0, keys_per_cell: space.width().div_ceil(CELLS_MAX) }
+        Self {
+            first_key: space.start.0,
+            keys_per_cell: space.width().div_ceil(CELLS_MAX),
+            shows_values: space.width() <= VALUES_MAX,
+        }
     }
 
     pub(super) fn of_replicas(&self, cluster: &Cluster) -> Vec<ReplicaKeys> {
@@ -105,6 +115,12 @@ impl Cells {
             ReplicaKeys {
                 replica: replica.0,
                 block: self.block(&state),
+                values: state
+                    .data
+                    .iter()
+                    .filter(|_| self.shows_values)
+                    .map(|(key, it)| (key.0, display_value(Some(it.value))))
+                    .collect(),
                 written: own.map(|(_, key)| key.0).collect(),
                 has_split: splits.contains(&replica),
             }

@@ -11,7 +11,8 @@ use serde::Serialize;
 use super::snapshot::CLIENTS_SHOWN;
 use super::{ClusterHistory, Performance};
 use crate::cluster::Cluster;
-use crate::view::ReplicaView;
+use crate::stage::{LostMessage, lost_messages};
+use crate::view::{ReplicaView, View};
 use keys::{Cells, ReplicaKeys, SnapshotKeys};
 use partition::PartitionSide;
 pub use request::PendingRequest;
@@ -27,6 +28,8 @@ use shardscope_core::runtime::nanos;
 pub struct SceneDetails {
     /// The number of consecutive keys that one cell stands for.
     pub keys_per_cell: u64,
+    /// Whether there are so few keys that cells show their values.
+    pub shows_values: bool,
     /// The keys of each replica that is neither asleep nor down. Empty if there are too many shards to draw them.
     pub replicas: Vec<ReplicaKeys>,
     /// The keys of each snapshot in flight. Empty if there are too many shards to draw them.
@@ -35,6 +38,12 @@ pub struct SceneDetails {
     pub unabsorbed: Vec<ReplicaView>,
     /// The groups of nodes between which all links are cut; empty without a partition.
     pub sides: Vec<PartitionSide>,
+    /// The messages that were lost a moment ago.
+    pub lost: Vec<LostMessage>,
+    /// The ids of the messages that are held or delayed.
+    pub delayed: Vec<u64>,
+    /// The requests that have succeeded, of all clients, and the time of the last one.
+    pub served: Option<(u64, u64)>,
     /// The nodes that are far from all others.
     pub far_nodes: Vec<u16>,
     /// The extra time that a message takes to or from there.
@@ -100,6 +109,9 @@ impl SceneDetails {
             })
         });
         let clients = cluster.clients.iter().take(CLIENTS_SHOWN);
+        let in_flight: Vec<u64> =
+            cluster.wire.in_flight(|all| all.take(View::MESSAGES_MAX).map(|it| it.0.id).collect());
+        let served = cluster.clients.iter().map(|it| it.activity().ok).sum();
         let mut details = Self {
             requests: clients
                 .filter_map(|it| PendingRequest::of(it.id(), &it.activity()))
@@ -118,6 +130,13 @@ impl SceneDetails {
             draining: drains.iter().map(|it| it.node.0).collect(),
             drained: drains.iter().filter(|it| it.is_complete).map(|it| it.node.0).collect(),
             keys_per_cell: cells.keys_per_cell,
+            shows_values: cells.shows_values,
+            lost: lost_messages(cluster),
+            delayed: in_flight
+                .into_iter()
+                .filter(|id| cluster.wire.is_delayed(*id) == Some(true))
+                .collect(),
+            served: history.load.last().map(|last| (served, last.as_nanos())),
             replicas: Vec::new(),
             snapshots: Vec::new(),
             unabsorbed: Vec::new(),

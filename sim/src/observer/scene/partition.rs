@@ -3,8 +3,8 @@
 use serde::Serialize;
 
 use crate::cluster::Cluster;
+use crate::stage::{log_of, voter_sets};
 use shardscope_core::id::{NodeId, ShardId};
-use shardscope_core::raft::state::has_quorum;
 
 /// A group of nodes that can exchange no message with any other node.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -14,8 +14,10 @@ use shardscope_core::raft::state::has_quorum;
 pub struct PartitionSide {
     /// Its nodes, by id.
     pub nodes: Vec<u16>,
-    /// The shards for which its running nodes are a majority, in the newest applied membership.
+    /// The shards for which its running nodes are a majority, by their own newest membership.
     pub majority_of: Vec<u64>,
+    /// If there is only one shard: how many of how many voters it has. A joint configuration has two such counts.
+    pub counts: Vec<(usize, usize)>,
 }
 
 /// The sides, by their first node; none if all nodes are connected.
@@ -25,8 +27,14 @@ pub(super) fn sides(cluster: &Cluster, shards: &[ShardId]) -> Vec<PartitionSide>
         return Vec::new();
     }
     let side = |nodes: Vec<u16>| {
-        let held = shards.iter().filter(|shard| is_majority(cluster, &nodes, **shard));
-        PartitionSide { majority_of: held.map(|shard| shard.0).collect(), nodes }
+        let has_majority = |shard: &&ShardId| {
+            let counts = counts(cluster, &nodes, **shard);
+            !counts.is_empty() && counts.iter().all(|(own, all)| 2 * own > *all)
+        };
+        let majority_of = shards.iter().filter(has_majority).map(|shard| shard.0).collect();
+        let counts =
+            if let [shard] = shards { counts(cluster, &nodes, *shard) } else { Vec::new() };
+        PartitionSide { nodes, majority_of, counts }
     };
     groups.into_iter().map(side).collect()
 }
@@ -51,13 +59,14 @@ fn connected_groups(cluster: &Cluster) -> Vec<Vec<u16>> {
     groups
 }
 
-fn is_majority(cluster: &Cluster, nodes: &[u16], shard: ShardId) -> bool {
-    let applied = cluster.nodes.iter().filter_map(|node| node.applied_membership(shard));
-    let applied = applied.filter_map(|stored| Some((stored.log_id().as_ref()?.index, stored)));
-    let counts = |node: NodeId| nodes.contains(&node.0) && cluster.is_up(node);
-    applied.max_by_key(|(index, _)| *index).is_some_and(|(_, newest)| {
-        has_quorum(newest.membership(), |voter| {
-            newest.get_node(&voter).is_some_and(|at| counts(at.node))
-        })
-    })
+/// For each set of voters in the newest log on these nodes: how many of them run here, and how many there are.
+fn counts(cluster: &Cluster, nodes: &[u16], shard: ShardId) -> Vec<(usize, usize)> {
+    let is_here = |node: &&u16| nodes.contains(node) && cluster.is_up(NodeId(**node));
+    let known = nodes.iter().filter(is_here).filter_map(|node| {
+        let membership = cluster.node(NodeId(*node)).ok()?.newest_membership(shard)?;
+        Some((log_of(NodeId(*node), shard, cluster).and_then(|log| log.last()), membership))
+    });
+    let newest = known.max_by_key(|(last, it)| (it.voter_ids().next().is_some(), *last));
+    let sets = newest.iter().flat_map(|(_, it)| voter_sets(it));
+    sets.map(|set| (set.iter().filter(is_here).count(), set.len())).collect()
 }

@@ -1,7 +1,6 @@
 //! Scenarios with crashes, partitions, splits and moves.
 
 use super::{Scenario, failures};
-use crate::close_up::Subject;
 use crate::narrator::Ending;
 use crate::narrator::step::Background::{
     Compacted, Crashed, Healed, Isolated, Rerouted, Restarted, Written,
@@ -9,6 +8,7 @@ use crate::narrator::step::Background::{
 use crate::narrator::step::Step::{Background, Divergence, Election, Move, Phase, Request, Split};
 use crate::narrator::step::{ElectionStep, MoveStep, PhaseStep, RequestStep, SplitStep};
 use crate::options::Options;
+use crate::stage::Subject;
 use shardscope_core::id::{ClientId, ShardId};
 use shardscope_runtime::time_text::span;
 
@@ -99,7 +99,7 @@ pub(super) const STALE_ROUTE: Scenario = Scenario {
     ],
     ending: Ending::Answer(
         |it| format!("The refusal corrected its route, and {}.", failures(it)),
-        Some(Subject::Routes(ClientId(1), A, 1)),
+        Some(Subject::Routes(ClientId(1), 1)),
     ),
 };
 
@@ -128,7 +128,7 @@ pub(super) const LAGGING_LEARNER: Scenario = Scenario {
     ],
     ending: Ending::Answer(
         |it| format!("It caught up from a snapshot, and {}.", failures(it)),
-        Some(Subject::Lag(A)),
+        Some(Subject::Log(A)),
     ),
 };
 

@@ -1,12 +1,12 @@
 //! The scenario that shows a merge.
 
 use super::Scenario;
-use crate::close_up::Subject;
 use crate::narrator::Ending;
 use crate::narrator::step::Background::Rerouted;
 use crate::narrator::step::MergeProgress;
 use crate::narrator::step::Step::{Background, Merge};
 use crate::options::Options;
+use crate::stage::Subject;
 use shardscope_core::id::ShardId;
 
 pub(super) const MERGE: Scenario = Scenario {

@@ -67,7 +67,7 @@ pub(super) const STALE_LEASE_READ: Scenario = Scenario {
         "jump": Background(ClocksAhead(nodes)) if nodes.len() == 2,
         "other": Election(_, ElectionStep::Won(_)),
         "overwritten": Request(_, RequestStep::Answered),
-        "stale": Request(all, _) if all.iter().any(|it| it.missed_value.is_some()),
+        "stale": Request(read, _) if read.missed_value.is_some(),
     ],
     ending: Ending::Answer(
         |_| "Yes: n1 **trusted its lease**, and answered without asking the others.".into(),

@@ -4,12 +4,12 @@
 use std::time::Duration;
 
 use super::Scenario;
-use crate::close_up::Subject;
 use crate::narrator::Ending;
 use crate::narrator::step::Background::{Hot, Slept, Woke};
 use crate::narrator::step::Step::{Background, Election, Move, Request, Split};
 use crate::narrator::step::{ElectionStep, MoveStep, RequestStep, SplitStep};
 use crate::options::Options;
+use crate::stage::Subject;
 use shardscope_core::id::{ClientId, NodeId, ShardId};
 use shardscope_core::key::Key;
 use shardscope_core::placement::hot::AutoSplit;

@@ -22,7 +22,7 @@ mod voters;
 mod writes;
 
 use super::Scenario;
-use crate::narrator::{Commentary, Ending, LessonView, RuleView, Words};
+use crate::narrator::{Commentary, Ending, LessonView, RuleView, Topic, Words};
 use crate::options::Options;
 use shardscope_core::id::NodeId;
 use shardscope_core::plant::Plant;
@@ -51,7 +51,7 @@ pub struct Lesson {
     pub(super) scenario: Scenario,
     rule: Option<Rule>,
     /// The topics of the narrator's sentences that link to it.
-    explains: &'static [&'static str],
+    explains: &'static [Topic],
 }
 
 #[derive(Debug)]
@@ -103,7 +103,8 @@ impl Lesson {
         })
     }
 
-    pub(crate) fn has_board(options: &Options) -> bool {
+    /// Whether the run is a lesson, or lacks the rule of one.
+    pub(crate) fn applies_to(options: &Options) -> bool {
         Self::named(&options.scenario).is_some() || Self::rule_off(options).is_some()
     }
 
@@ -113,7 +114,9 @@ impl Lesson {
         commentary.rule_off = Self::rule_off(options).map(|rule| rule.label);
         for step in &mut commentary.steps {
             let mut others = LESSONS.iter().filter(|it| it.scenario.name != options.scenario);
-            step.why = others.find(|it| it.explains.contains(&step.topic)).map(Self::link);
+            step.why = others
+                .find(|it| it.explains.iter().any(|topic| topic.name() == step.topic))
+                .map(Self::link);
         }
     }
 
@@ -179,5 +182,6 @@ fn small_cluster() -> Options {
 const FIRST_WRITE: Words = Words::Own(
     "The client has written **10** to key 3, through the leader n1.",
     "Each replica has its own copy of the keys. Below them is the end of its log, the list of writes that it applies \
-     in order. A number such as #1 names the client's request.",
+     in order. Each entry begins with its term, and is filled once it is committed. A number such as #1 names the \
+     client's request.",
 );

@@ -3,6 +3,7 @@
 use super::{COMMON, Lesson, N3, Scenario, small_cluster};
 use crate::command::Command as C;
 use crate::narrator::Cue::{Command, Event, Step};
+use crate::narrator::Topic;
 use crate::narrator::Words::{OfStep, Own};
 use crate::narrator::step::{Step as S, WriteStep};
 use crate::options::Options;
@@ -70,8 +71,7 @@ pub(super) const ONE_WRITE: Lesson = Lesson {
             ),
             Both "load": Command(C::Load { .. }) => Own(
                 "n1 is back. Now **six clients** send one request after another.",
-                "This is the same cluster from further away. Each small cell is a key, and the clients stand below \
-                 the node that they wait for.",
+                "The clients stand below the node that they wait for.",
             ),
             Both "ending": Command(C::Load { .. }) => Own(
                 "One leader serves them all, so they wait in **one queue**.",
@@ -83,14 +83,14 @@ pub(super) const ONE_WRITE: Lesson = Lesson {
     },
     rule: None,
     explains: &[
-        "hot",
-        "propose-split",
-        "leader",
-        "logged",
-        "applied",
-        "silence",
-        "campaign",
-        "vote",
-        "won",
+        Topic::Hot,
+        Topic::ProposeSplit,
+        Topic::Leader,
+        Topic::Logged,
+        Topic::Applied,
+        Topic::Silence,
+        Topic::Campaign,
+        Topic::Vote,
+        Topic::Won,
     ],
 };

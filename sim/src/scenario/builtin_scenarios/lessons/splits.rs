@@ -3,6 +3,7 @@
 use super::{COMMON, FIRST_WRITE, Lesson, N3, Rule, Scenario, Switch};
 use crate::command::Command as C;
 use crate::narrator::Cue::{Command, Event, Step};
+use crate::narrator::Topic;
 use crate::narrator::Words::{Own, Verdict};
 use crate::narrator::step::{Step as S, WriteStep};
 use shardscope_core::event::{EventKind as E, Role};
@@ -58,7 +59,7 @@ pub(super) const ROUTE: Lesson = Lesson {
         instead: "The node reads the key in the shard that the client names, and checks neither that shard's epoch \
                   nor its range.",
     }),
-    explains: &["stale-route"],
+    explains: &[Topic::StaleRoute],
 };
 
 pub(super) const EPOCH: Lesson = Lesson {
@@ -120,7 +121,7 @@ pub(super) const EPOCH: Lesson = Lesson {
         switch: Switch::Plant(Plant::NoEpochCheckAtApply),
         instead: "The epoch and the range are checked only when the request arrives.",
     }),
-    explains: &["apply-split"],
+    explains: &[Topic::ApplySplit],
 };
 
 pub(super) const ATOMIC: Lesson = Lesson {
@@ -185,5 +186,5 @@ pub(super) const ATOMIC: Lesson = Lesson {
         switch: Switch::Plant(Plant::ChildNotInParentsBatch),
         instead: "The replica flushes the smaller shard_a first, and the new shard_b in a second write.",
     }),
-    explains: &["split"],
+    explains: &[Topic::Split],
 };

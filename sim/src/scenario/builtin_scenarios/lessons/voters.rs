@@ -1,8 +1,9 @@
 //! The lessons about the number of voters, their elections, and how they change.
 
-use super::{COMMON, FIRST_WRITE, Lesson, N1, N3, Rule, Scenario, Switch, small_cluster};
+use super::{COMMON, FIRST_WRITE, Lesson, N1, Rule, Scenario, Switch, small_cluster};
 use crate::command::Command as C;
 use crate::narrator::Cue::{Command, Event, Step};
+use crate::narrator::Topic;
 use crate::narrator::Words::{Own, Verdict};
 use crate::narrator::step::{Step as S, WriteStep};
 use crate::options::Options;
@@ -58,7 +59,7 @@ pub(super) const THREE: Lesson = Lesson {
         switch: Switch::TwoVoters,
         instead: "The shard starts with two replicas. No code changes.",
     }),
-    explains: &["half-lost", "won-back", "start"],
+    explains: &[Topic::HalfLost, Topic::Start],
 };
 
 pub(super) const PRE_VOTE: Lesson = Lesson {
@@ -82,7 +83,7 @@ pub(super) const PRE_VOTE: Lesson = Lesson {
                 "n3 times out, but keeps its term. It only **asks** whether it could win.",
                 "This is the pre-vote. A node starts an election only after a majority has said yes.",
             ),
-            Without "campaigns": Event(E::RoleChanged { node: N3, role: Role::Candidate, .. }) => Own(
+            Without "campaigns": Event(E::MessageSent { kind: MessageKind::Vote, .. }) => Own(
                 "n3 times out, **raises its term**, and starts an election.",
                 "Terms number the elections. n3 gets no votes, so it tries again and again.",
             ),
@@ -121,7 +122,7 @@ pub(super) const PRE_VOTE: Lesson = Lesson {
         switch: Switch::NoPreVote,
         instead: "A follower that times out raises its term at once, and asks for real votes.",
     }),
-    explains: &["pre-vote", "not-won"],
+    explains: &[Topic::PreVote, Topic::NotWon],
 };
 
 pub(super) const JOINT: Lesson = Lesson {
@@ -205,5 +206,5 @@ pub(super) const JOINT: Lesson = Lesson {
         instead: "The log store drops the old voters from the joint entry, so every replica that reads it uses only \
                   the new ones.",
     }),
-    explains: &["promote", "joint", "leave-joint"],
+    explains: &[Topic::Promote, Topic::Joint, Topic::LeaveJoint],
 };

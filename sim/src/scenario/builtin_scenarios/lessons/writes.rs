@@ -3,6 +3,7 @@
 use super::{COMMON, FIRST_WRITE, Lesson, N1, N3, Rule, Scenario, Switch};
 use crate::command::Command as C;
 use crate::narrator::Cue::{Command, Event, Step};
+use crate::narrator::Topic;
 use crate::narrator::Words::{Own, Verdict};
 use crate::narrator::step::{Step as S, WriteStep};
 use shardscope_core::event::{EventKind as E, Role};
@@ -65,7 +66,7 @@ pub(super) const MAJORITY: Lesson = Lesson {
         switch: Switch::Plant(Plant::WriteAnsweredBeforeCommit),
         instead: "The leader proposes the entry, and replies at once.",
     }),
-    explains: &["commit", "majority", "diverged", "overwritten"],
+    explains: &[Topic::Commit, Topic::Majority, Topic::Diverged, Topic::Overwritten],
 };
 
 pub(super) const FLUSH: Lesson = Lesson {
@@ -133,7 +134,7 @@ pub(super) const FLUSH: Lesson = Lesson {
         switch: Switch::Plant(Plant::AcknowledgedBeforeFlush),
         instead: "The log store starts the flush, and reports at once that it is complete.",
     }),
-    explains: &["copied", "crash", "restart"],
+    explains: &[Topic::Copied, Topic::Crash, Topic::Restart],
 };
 
 pub(super) const READ: Lesson = Lesson {
@@ -199,7 +200,7 @@ pub(super) const READ: Lesson = Lesson {
         switch: Switch::Plant(Plant::ReadWithoutReadIndex),
         instead: "A replica that believes it is the leader answers from its own data.",
     }),
-    explains: &["confirming", "isolated", "stale-read"],
+    explains: &[Topic::Confirming, Topic::Isolated, Topic::StaleRead],
 };
 
 pub(super) const SERIAL: Lesson = Lesson {
@@ -251,5 +252,5 @@ pub(super) const SERIAL: Lesson = Lesson {
         switch: Switch::Plant(Plant::RetryAppliedAgain),
         instead: "A replica applies every write in its log, without comparing the numbers.",
     }),
-    explains: &["written"],
+    explains: &[Topic::Written],
 };

@@ -1,0 +1,115 @@
+//! Chooses the headline of the sharded cluster's page: the first of a ranked list of sentences that applies.
+
+use std::time::Duration;
+
+use serde::Deserialize;
+
+use super::commentary::{Context, Line};
+use super::topic::Topic;
+use super::wording::{self, Sentence};
+use super::{Narrator, Part, ToldStep};
+use crate::view::{Availability, View};
+use shardscope_core::runtime::Time;
+
+/// A step is the headline for at most this long. Then the state of the cluster matters more.
+const HEADLINE_MAX: Duration = Duration::from_secs(1);
+/// A phase that takes longer than this is waiting for something.
+const PHASE_MAX: Duration = Duration::from_secs(3);
+
+/// What the page knows about its reader, and the run does not.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
+#[cfg_attr(feature = "types", derive(ts_rs::TS))]
+#[serde(rename_all = "camelCase")]
+#[non_exhaustive]
+pub struct Reading {
+    /// Since when the cluster has only been serving while the page waits for a click. That time ages no sentence.
+    waiting_since_ns: Option<u64>,
+    /// The last test of a challenge.
+    test: Option<TestResult>,
+}
+
+/// The state of a test, and the moment at which it has left the run.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
+#[cfg_attr(feature = "types", derive(ts_rs::TS))]
+#[serde(rename_all = "camelCase")]
+struct TestResult {
+    /// `None` while it runs.
+    has_passed: Option<bool>,
+    /// The text of its last check.
+    text: String,
+    digest: String,
+    time_ns: u64,
+}
+
+impl Narrator {
+    /// `captions` are those of the view, and `steps` the narrator's other ones.
+    pub(super) fn headline(
+        &self,
+        captions: &[Line],
+        steps: &[Line],
+        view: &View,
+        context: &Context,
+    ) -> Option<Line> {
+        let ranked = [
+            test_result(view, &context.reading),
+            context.goal.as_ref().filter(|it| it.own_from.is_none()).map(super::Goal::line),
+            steps.last().filter(|step| self.is_news(step, captions.last(), view, context)).cloned(),
+            script_waits(view, context),
+            // A caption of the story or of a script, unless the engine has a statement that matters more.
+            captions.last().cloned(),
+            title(view),
+        ];
+        ranked.into_iter().flatten().next()
+    }
+
+    /// Whether a step is recent, and no older than the view's newest caption.
+    fn is_news(&self, step: &Line, newest: Option<&Line>, view: &View, context: &Context) -> bool {
+        let Some(ToldStep { at, part, .. }) = step.told else { return false };
+        let now = Time::from_nanos(context.reading.waiting_since_ns.unwrap_or(view.time_ns));
+        let is_recent =
+            now <= at + HEADLINE_MAX || part == Part::Waiting && self.elections.is_under_way();
+        let newest_ns = newest.and_then(|it| it.caption.told_ns);
+        is_recent && newest_ns.is_none_or(|ns| ns + u64::from(self.is_overtaken) <= at.as_nanos())
+    }
+}
+
+fn test_result(view: &View, reading: &Reading) -> Option<Line> {
+    let test = reading
+        .test
+        .as_ref()
+        .filter(|it| (&it.digest, it.time_ns) == (&view.digest, view.time_ns))?;
+    let (id, opening) = match test.has_passed {
+        None => ("test-testing", "Testing…"),
+        Some(true) => ("test-passed", "**Solved.**"),
+        Some(false) => ("test-failed", "**Not yet.**"),
+    };
+    let sentence = Sentence::new(Topic::None, format!("{opening} {}", test.text), "");
+    Some(Line::of_sentence(id.into(), sentence, Part::Unlisted, Time::from_nanos(view.time_ns)))
+}
+
+/// Says why a script does not continue, unless an outage explains it.
+fn script_waits(view: &View, Context { phase, .. }: &Context) -> Option<Line> {
+    let at = phase.awaited_since? + PHASE_MAX;
+    let is_writable = view.shards.iter().all(|shard| shard.availability == Availability::Writable);
+    (at.as_nanos() <= view.time_ns && is_writable).then(|| {
+        let sentence = wording::script_waits(view, phase.awaits_placement);
+        Line::of_sentence(
+            format!("script-waits-{}", view.phase.running),
+            sentence,
+            Part::Setback,
+            at,
+        )
+    })
+}
+
+/// The question of a scenario, until its first sentence.
+fn title(view: &View) -> Option<Line> {
+    let scenario = view.scenario.as_ref()?;
+    let sentence = Sentence::new(Topic::None, &scenario.title, &scenario.about);
+    Some(Line::of_sentence(
+        format!("opening-{}", scenario.name),
+        sentence,
+        Part::Unlisted,
+        Time::ZERO,
+    ))
+}

@@ -1,0 +1,40 @@
+//! The kinds of sentences. The page gets their names as a type.
+
+macro_rules! topics {
+    ($($topic:ident $name:literal,)+) => {
+        /// The kind of a step; `None` for the engine's statements and a script's own captions.
+        #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+        #[cfg_attr(feature = "types", derive(ts_rs::TS))]
+        pub(crate) enum Topic {
+            $(#[cfg_attr(feature = "types", ts(rename = $name))] $topic,)+
+        }
+
+        impl Topic {
+            pub(crate) fn name(self) -> &'static str {
+                match self {
+                    $(Self::$topic => $name,)+
+                }
+            }
+        }
+    };
+}
+
+topics! {
+    None "", AddLearner "add-learner", Answer "answer", Applied "applied", ApplySplit "apply-split",
+    Balancing "balancing", Benefit "benefit", Campaign "campaign", CaughtUp "caught-up", ChildLeads "child-leads",
+    Clocks "clocks", Commit "commit", Compacted "compacted", Confirming "confirming", Copied "copied", Crash "crash",
+    Destroy "destroy", Diverged "diverged", Drain "drain", Dropped "dropped", Ending "ending", Goal "goal",
+    HalfLost "half-lost", Healed "healed", Hot "hot", IsHot "is-hot", Isolated "isolated", Joint "joint", Late "late",
+    Leader "leader", Leads "leads", LearnerGivenUp "learner-given-up", LeaveJoint "leave-joint", Lesson "lesson",
+    Load "load", Logged "logged", Majority "majority", MergeAbsorb "merge-absorb", MergeCancelled "merge-cancelled",
+    MergeConfirm "merge-confirm", MergeDecide "merge-decide", MergeFreeze "merge-freeze",
+    MergePropose "merge-propose", MergeStart "merge-start", Merged "merged", MoveRequested "move-requested",
+    Moved "moved", NotCarriedOut "not-carried-out", NotResent "not-resent", NotWon "not-won",
+    Overwritten "overwritten", OwnLearners "own-learners", OwnSplit "own-split", PreVote "pre-vote",
+    Promote "promote", ProposeSplit "propose-split", Refused "refused", Remove "remove", Replacing "replacing",
+    Request "request", Resent "resent", Restart "restart", Room "room", ScriptWaits "script-waits", Silence "silence",
+    Slept "slept", Snapshot "snapshot", Split "split", SplitLost "split-lost", SplitRequested "split-requested",
+    StaleRead "stale-read", StaleRoute "stale-route", Start "start", Stuck "stuck", Transfer "transfer",
+    TransferFailed "transfer-failed", TransferRequested "transfer-requested", TwoShards "two-shards",
+    Verdict "verdict", Vote "vote", Woke "woke", Won "won", WonBack "won-back", Written "written",
+}

@@ -1,0 +1,60 @@
+//! Which of the four phases are complete, and what they have cost. The simulation and real processes share this.
+
+use super::ClusterHistory;
+use crate::phase::PhasePlan;
+use crate::view::{NextPhaseView, PhaseCostView, PhaseView};
+use shardscope_core::runtime::{Time, nanos};
+
+/// The progress of the phases.
+#[derive(Default)]
+#[non_exhaustive]
+pub struct PhaseProgress {
+    /// The last complete phase; 0 before the first one.
+    pub completed: u8,
+    /// The running phase, and the meters at its start.
+    pub running: Option<(u8, Meters)>,
+    costs: Vec<PhaseCostView>,
+}
+
+/// A time, and the messages and bytes that were sent by then.
+pub(crate) type Meters = (Time, u64, u64);
+
+impl PhaseProgress {
+    /// Completes the next phase, which began at `start`. `rest` has the parts of its cost that only a simulation knows.
+    pub fn complete(
+        &mut self,
+        start: Meters,
+        end: Meters,
+        history: &ClusterHistory,
+        rest: PhaseCostView,
+    ) {
+        (self.completed, self.running) = (self.completed + 1, None);
+        self.costs.push(PhaseCostView {
+            phase: self.completed,
+            duration_ns: nanos(end.0.since(start.0)),
+            messages: end.1 - start.1,
+            bytes: end.2 - start.2,
+            unwritable_ns: history.longest_gap(end.0),
+            ..rest
+        });
+    }
+
+    /// The phases as the page gets them.
+    #[must_use]
+    pub fn view(
+        &self,
+        next: Option<NextPhaseView>,
+        waiting_for: String,
+        history: &ClusterHistory,
+        now: Time,
+    ) -> PhaseView {
+        PhaseView {
+            completed: self.completed,
+            running: self.running.map_or(0, |(phase, _)| phase),
+            names: PhasePlan::names(),
+            next,
+            waiting_for,
+            costs: self.costs.iter().map(|cost| history.cost(cost.clone(), now)).collect(),
+        }
+    }
+}

@@ -1,0 +1,162 @@
+//! The requests of the client that carries out commands, and what became of them.
+
+use serde::Serialize;
+
+use super::Wordings;
+use crate::checker::display_value;
+use crate::view::{OUTAGE_MIN_NS, View};
+use shardscope_core::event::OperationOutcome;
+use shardscope_core::id::{NodeId, ShardId};
+use shardscope_core::key::Key;
+use shardscope_core::operation::{Answer, Change, Operation, WriteAnswer};
+use shardscope_core::runtime::Time;
+use shardscope_runtime::time_text::span;
+
+/// Maximum number of requests that the client shows.
+const REQUESTS_MAX: usize = 4;
+/// A request that waits for longer than any election takes is marked as broken.
+const WAIT_MAX_NS: u64 = 8_000_000_000;
+
+/// The only client of a run without load.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(feature = "types", derive(ts_rs::TS))]
+#[serde(rename_all = "camelCase")]
+#[non_exhaustive]
+pub struct ClientHistory {
+    /// Its latest requests, oldest first.
+    pub requests: Vec<RequestLine>,
+    /// Its routes, once a shard was split.
+    pub routes: Wordings,
+    /// The key and the value that the page offers for a request by hand.
+    pub next_write: (u64, u64),
+}
+
+/// A request with its result.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(feature = "types", derive(ts_rs::TS))]
+#[serde(rename_all = "camelCase")]
+#[non_exhaustive]
+pub struct RequestLine {
+    /// Such as `#2 write key 3 = 20`.
+    pub name: String,
+    /// Such as `done` or `waiting`.
+    pub result: String,
+    /// Who has answered, and how long that took.
+    pub note: Wordings,
+    /// Whether the result is wrong, or overdue.
+    pub is_bad: bool,
+    /// Whether it had to wait for an election.
+    pub is_late: bool,
+}
+
+/// A client's request, and how it ended.
+#[derive(Clone, Copy)]
+pub(crate) struct Exchange {
+    pub(crate) key: Key,
+    pub(crate) operation: Operation,
+    /// `None` while the client waits.
+    pub(crate) outcome: Option<OperationOutcome>,
+    pub(crate) answer: Option<Answer>,
+    /// For a stale read, the value that had replaced its answer.
+    pub(crate) missed_value: Option<u64>,
+    /// Its number among the client's operations, once it has begun.
+    pub(crate) serial: Option<u64>,
+    /// The last replica that it reached.
+    pub(crate) reached: Option<(NodeId, ShardId)>,
+    /// Whether a leader was elected while it waited.
+    pub(crate) saw_election: bool,
+    /// The time of its command.
+    pub(crate) since: Time,
+    pub(crate) took_ns: u64,
+}
+
+impl Exchange {
+    pub(crate) fn new(key: Key, operation: Operation) -> Self {
+        Self {
+            key,
+            operation,
+            outcome: None,
+            answer: None,
+            missed_value: None,
+            serial: None,
+            reached: None,
+            saw_election: false,
+            since: Time::ZERO,
+            took_ns: 0,
+        }
+    }
+
+    /// The value that the request writes.
+    pub(crate) fn value(&self) -> Option<u64> {
+        match self.operation {
+            Operation::Write(Change::Put { value } | Change::CompareAndSet { value, .. }) => {
+                Some(value)
+            }
+            _ => None,
+        }
+    }
+
+    /// Such as `#2 write key 3 = 20`.
+    pub(super) fn name(&self) -> String {
+        let number = self.serial.map(|it| format!("#{it} ")).unwrap_or_default();
+        if let Operation::Scan { end } = self.operation {
+            return format!("{number}scan keys {}–{}", self.key, end.0 - 1);
+        }
+        let value = self.value().map(|it| format!(" = {it}")).unwrap_or_default();
+        format!("{number}{} key {}{value}", self.operation.verb(), self.key)
+    }
+
+    fn line(&self, view: &View) -> RequestLine {
+        let waited_ns = view.time_ns - self.since.as_nanos();
+        let (result, is_bad) = match (self.answer, self.missed_value) {
+            (Some(Answer::Value(old)), Some(new)) => {
+                (format!("{}, not {new}", display_value(old)), true)
+            }
+            (Some(Answer::Value(value)), None) => (display_value(value), false),
+            (Some(Answer::Written(WriteAnswer::Unequal { .. })), _) => ("refused".into(), false),
+            (Some(_), _) => ("done".into(), false),
+            (None, _) if self.outcome.is_some() || waited_ns > WAIT_MAX_NS => {
+                ("no answer".into(), true)
+            }
+            (None, _) => ("waiting".into(), false),
+        };
+        let time = span(if self.outcome.is_some() { self.took_ns } else { waited_ns });
+        let is_late = self.saw_election && self.took_ns >= OUTAGE_MIN_NS;
+        let note = match (self.outcome, self.answer.and(self.reached)) {
+            (None, _) => format!("for {time}"),
+            (_, None) => format!("after {time}"),
+            _ if is_late => format!("waited {time} for a leader"),
+            (_, Some((_, shard))) if view.shards.len() > 1 => format!("from {shard}, in {time}"),
+            (_, Some((node, _))) => format!("from {node}, in {time}"),
+        };
+        RequestLine { name: self.name(), result, note: vec![note, time], is_bad, is_late }
+    }
+}
+
+impl ClientHistory {
+    pub(crate) fn of(all: &[Exchange], view: &View) -> Self {
+        let latest = &all[all.len().saturating_sub(REQUESTS_MAX)..];
+        let has_split = view.replicas.iter().any(|replica| replica.epoch.0 > 1);
+        Self {
+            requests: latest.iter().map(|it| it.line(view)).collect(),
+            routes: routes_of(1, 0, view).filter(|_| has_split).unwrap_or_default(),
+            next_write: (
+                all.last().map_or(view.key_space.first, |it| it.key.0),
+                all.iter().rev().find_map(Exchange::value).unwrap_or(0) % 90 + 10,
+            ),
+        }
+    }
+}
+
+/// The routes of a client that are newer than this version.
+pub(super) fn routes_of(client: u64, version: u64, view: &View) -> Option<Wordings> {
+    let routes = &view.clients.iter().find(|it| it.id == client)?.routes;
+    let newer = routes.iter().filter(|it| it.version > version);
+    let epoch = newer.clone().map(|it| it.version).max()?;
+    let ranges: Vec<_> =
+        newer.map(|it| format!("{}–{} → {}", it.first, it.last, ShardId(it.shard))).collect();
+    Some(vec![
+        format!("knows epoch {epoch}: keys {}", ranges.join(", ")),
+        format!("knows epoch {epoch}"),
+    ])
+}

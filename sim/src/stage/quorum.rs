@@ -1,0 +1,101 @@
+//! The majorities that a sentence is about: of the voters that have stored an entry, have voted, or are working.
+
+use serde::Serialize;
+
+use super::entries::log_of;
+use super::{Source, Subject};
+use crate::view::{ReplicaView, RoleView};
+use shardscope_core::id::{NodeId, ReplicaId, ShardId};
+use shardscope_core::raft::types::{Entry, EntryPayload, Membership};
+use shardscope_core::traffic::Endpoint;
+
+/// A set of voters, of which a majority is needed. A joint configuration has two.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(feature = "types", derive(ts_rs::TS))]
+#[serde(rename_all = "camelCase")]
+#[non_exhaustive]
+pub struct Quorum {
+    /// The nodes of the voters.
+    pub nodes: Vec<u16>,
+    /// Those that count so far.
+    pub counted: Vec<u16>,
+    /// The size of their majority.
+    pub needed: usize,
+    /// What the counted voters have done, such as `have stored it`.
+    pub claim: &'static str,
+}
+
+impl Source<'_> {
+    pub(super) fn quorums(&self, shard: ShardId, entry: Option<&Entry>) -> Vec<Quorum> {
+        let newest = |counts: &dyn Fn(&ReplicaView) -> bool| {
+            let running = self.replicas(shard).filter(|it| self.cluster.is_up(NodeId(it.node)));
+            let best =
+                running.max_by_key(|it| (counts(it), it.role == RoleView::Leader, it.last_log))?;
+            self.cluster.node(NodeId(best.node)).ok()?.newest_membership(shard)
+        };
+        let count =
+            |membership: Option<Membership>, claim, counts: &dyn Fn(&ReplicaView) -> bool| {
+                let quorum = |nodes: Vec<u16>| {
+                    let voters = self.replicas(shard).filter(|it| nodes.contains(&it.node));
+                    let counted = voters.filter(|it| counts(it)).map(|it| it.node).collect();
+                    Quorum { counted, needed: nodes.len() / 2 + 1, nodes, claim }
+                };
+                membership.iter().flat_map(voter_sets).map(quorum).collect()
+            };
+        match (self.subject, entry) {
+            (Subject::Votes(_, node), _) => {
+                count(newest(&|_| true), "votes have arrived", &|it| self.has_vote_of(node, it))
+            }
+            (Subject::Voters(_), _) => {
+                count(newest(&|_| true), "voters work", &|it| self.works(it))
+            }
+            (_, Some(entry)) => {
+                let index = entry.log_id.index;
+                let is_in_snapshot =
+                    |it: &ReplicaView| index <= it.applied && self.read(it, index).is_none();
+                let has = |it: &ReplicaView| self.has_flushed(it, entry) || is_in_snapshot(it);
+                let membership = match &entry.payload {
+                    EntryPayload::Membership(own) => Some(own.clone()),
+                    _ => newest(&has),
+                };
+                count(membership, "have it on disk", &has)
+            }
+            (_, None) => Vec::new(),
+        }
+    }
+
+    /// Whether a replica has voted for the candidate on this node, in the candidate's term.
+    pub(super) fn has_voted_for(&self, node: NodeId, voter: &ReplicaView) -> bool {
+        let candidate = self.replicas(ShardId(voter.shard)).find(|it| it.node == node.0);
+        let vote =
+            log_of(NodeId(voter.node), ShardId(voter.shard), self.cluster).and_then(|it| it.vote());
+        candidate.zip(vote).is_some_and(|(candidate, vote)| {
+            (vote.leader_id.term, vote.leader_id.voted_for)
+                == (candidate.term, ReplicaId(candidate.id))
+        })
+    }
+
+    /// Whether the candidate also knows of that vote.
+    fn has_vote_of(&self, node: NodeId, voter: &ReplicaView) -> bool {
+        let travels = self.carriers.iter().any(|it| it.from == Endpoint::Node(NodeId(voter.node)));
+        let knows = |it: &ReplicaView| {
+            it.role == RoleView::Leader && !travels || it.votes_heard.contains(&voter.node)
+        };
+        voter.node == node.0
+            || self.has_voted_for(node, voter)
+                && self.replicas(ShardId(voter.shard)).any(|it| it.node == node.0 && knows(it))
+    }
+
+    fn works(&self, replica: &ReplicaView) -> bool {
+        let node = &self.view.nodes[usize::from(replica.node) - 1];
+        replica.range.is_some()
+            && node.is_up()
+            && !(node.isolated || node.disk_full || node.disk_held)
+    }
+}
+
+/// The nodes of the voters; in a joint configuration, the old ones and then the new ones.
+pub(crate) fn voter_sets(membership: &Membership) -> Vec<Vec<u16>> {
+    let node = |replica| Some(membership.get_node(replica)?.node.0);
+    membership.get_joint_config().iter().map(|set| set.iter().filter_map(node).collect()).collect()
+}

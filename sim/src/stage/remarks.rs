@@ -1,0 +1,121 @@
+//! The one line of words that a sentence adds to a replica, or to a client.
+
+use serde::Serialize;
+
+use super::client::routes_of;
+use super::entries::content;
+use super::past::Unflushed;
+use super::{Source, Subject, Wordings};
+use crate::checker::display_value;
+use crate::view::{ReplicaView, RoleView};
+use shardscope_core::id::{NodeId, ReplicaId};
+use shardscope_core::key::Key;
+use shardscope_core::raft::types::{Part, ReplicaRows};
+use shardscope_runtime::time_text::span;
+
+/// A fact about a replica that its picture does not show.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(feature = "types", derive(ts_rs::TS))]
+#[serde(rename_all = "camelCase")]
+#[non_exhaustive]
+pub struct Remark {
+    /// The replica's id.
+    pub replica: u64,
+    /// The fact.
+    pub words: Wordings,
+    /// Whether something is broken.
+    pub is_bad: bool,
+}
+
+impl Source<'_> {
+    pub(super) fn remark(&self, replica: &ReplicaView) -> Option<Remark> {
+        let harm = self.harm(replica);
+        let is_bad = harm.is_some();
+        let words =
+            harm.or_else(|| self.of_lesson(replica)).or_else(|| self.of_subject(replica))?;
+        Some(Remark { replica: replica.id, words: words.into(), is_bad })
+    }
+
+    pub(super) fn rerouted(&self) -> Option<(u64, Wordings)> {
+        let Subject::Routes(client, version) = self.subject else { return None };
+        let routes = routes_of(client.0, version, self.view)?;
+        Some((client.0, routes.iter().map(|it| format!("client {} now {it}", client.0)).collect()))
+    }
+
+    fn of_subject(&self, replica: &ReplicaView) -> Option<[String; 2]> {
+        let node = &self.cluster.nodes[usize::from(replica.node) - 1];
+        let is_of_shard = self.subject.shard().is_some_and(|it| it.0 == replica.shard);
+        match self.subject {
+            Subject::Votes(_, candidate) if is_of_shard && candidate != node.id() => self
+                .has_voted_for(candidate, replica)
+                .then(|| [format!("voted for {candidate}"), format!("for {candidate}")]),
+            Subject::Voters(_) if is_of_shard && replica.role == RoleView::Learner => {
+                Some(["has no vote".into(), "no vote".into()])
+            }
+            Subject::Clocks(_) => {
+                let offset_ns = self.view.nodes[usize::from(replica.node) - 1].clock_offset_ns?;
+                let (size, way) = (
+                    span(offset_ns.unsigned_abs()),
+                    if offset_ns > 0 { "ahead" } else { "behind" },
+                );
+                (offset_ns.unsigned_abs() > self.cluster.options.clock_offset_ns)
+                    .then(|| [format!("clock {size} {way}"), format!("{size} off")])
+            }
+            Subject::Key(key) if self.lesson.is_none() && holds(replica, key) => {
+                let (_, state) =
+                    node.shard_states().into_iter().find(|(id, _)| id.0 == replica.id)?;
+                let value = display_value(state.data.get(&key).map(|stored| stored.value));
+                Some([format!("key {key} = {value}"), format!("= {value}")])
+            }
+            _ => None,
+        }
+    }
+
+    /// What the missing rule of a lesson has broken.
+    fn harm(&self, replica: &ReplicaView) -> Option<[String; 2]> {
+        let node = &self.cluster.nodes[usize::from(replica.node) - 1];
+        match &self.lesson?.nodes.get(&node.id())?.lost {
+            Some(Unflushed::Replica(shard)) => {
+                Some([format!("{shard} was never saved"), format!("{shard} lost")])
+            }
+            Some(Unflushed::Entry(entry)) => {
+                let words = content(entry).swap_remove(1);
+                Some([format!("crash lost {words}"), "entry lost".into()])
+            }
+            None if self.view.replicas.iter().any(|it| is_rival(replica, it)) => {
+                Some([format!("two leaders in term {}", replica.term), "2 leaders".into()])
+            }
+            None => {
+                let (_, state) =
+                    node.shard_states().into_iter().find(|(id, _)| id.0 == replica.id)?;
+                let stray = state.data.iter().map(|it| it.0).find(|key| !holds(replica, *key))?;
+                Some([format!("key {stray}: wrong shard"), "wrong shard".into()])
+            }
+        }
+    }
+
+    fn of_lesson(&self, replica: &ReplicaView) -> Option<[String; 2]> {
+        let past = self.lesson?.nodes.get(&NodeId(replica.node))?;
+        let disk = self.cluster.nodes[usize::from(replica.node) - 1].disk();
+        let row = ReplicaId(replica.id).row(Part::Snapshot);
+        Some(match past.deposed_by {
+            _ if replica.apply_held => ["slow to apply".into(), "slow".into()],
+            _ if !disk.has_flushed(&(row..=row)) => ["not on disk yet".into(), "in memory".into()],
+            _ if past.campaigns > 1 => [
+                format!("{} failed elections", past.campaigns),
+                format!("{} tries", past.campaigns),
+            ],
+            Some(term) => [format!("deposed by term {term}"), "deposed".into()],
+            None => return None,
+        })
+    }
+}
+
+fn holds(replica: &ReplicaView, key: Key) -> bool {
+    replica.range.is_some_and(|(first, last)| (first..=last).contains(&key.0))
+}
+
+fn is_rival(one: &ReplicaView, other: &ReplicaView) -> bool {
+    let lead = |it: &ReplicaView| (it.role == RoleView::Leader).then_some((it.shard, it.term));
+    one.id != other.id && lead(one).is_some() && lead(one) == lead(other)
+}

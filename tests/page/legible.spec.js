@@ -1,0 +1,47 @@
+// At every stop of the story and of the lessons, on five screens, no text is covered or cut.
+
+import { readFileSync } from 'node:fs';
+import { illegibleTexts } from './illegible.js';
+import { button, expect, open, runPhases, test } from './scope.js';
+
+/** A desktop, a small laptop, a tablet, a phone, and a laptop at 200 % zoom. */
+const SIZES = [
+  { width: 1440, height: 900 },
+  { width: 1280, height: 600 },
+  { width: 768, height: 1024 },
+  { width: 375, height: 667 },
+  { width: 640, height: 360 },
+];
+/** Each lesson, with its rule and without. */
+const LESSONS =
+  readFileSync(new URL('../golden/lessons.txt', import.meta.url), 'utf8').match(/^\S+/gm) ?? [];
+
+/** Runs in the page, and waits until the stage has been drawn in its new size. */
+async function settle() {
+  for (let frames = 0; frames < 3; frames += 1) await new Promise(requestAnimationFrame);
+}
+
+for (const run of ['', ...LESSONS]) {
+  const tag = ['', 'why-joint-off'].includes(run) ? [] : '@nightly';
+  test(`each stop of ${run || 'the story'} is legible`, { tag }, async ({ page }) => {
+    await open(page, `?speed=100${run && `#scenario=${run}`}`);
+    if (!run) await runPhases(page, 4);
+    const [headline, previous] = [page.locator('#headline'), button(page, 'Previous sentence')];
+    await expect(headline).toHaveAttribute('data-caption', run ? 'ending' : 'won-back');
+    await button(page, 'Play').waitFor();
+    const faults = [];
+    for (;;) {
+      await expect(headline).not.toHaveAttribute('aria-busy');
+      const stop = await headline.getAttribute('data-caption');
+      for (const size of SIZES) {
+        await page.setViewportSize(size);
+        await page.evaluate(settle);
+        const found = await page.evaluate(illegibleTexts);
+        faults.push(...found.map((fault) => `${stop}, ${size.width}: ${fault}`));
+      }
+      if (await previous.isDisabled()) break;
+      await previous.click();
+    }
+    expect(faults).toEqual([]);
+  });
+}

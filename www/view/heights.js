@@ -1,0 +1,153 @@
+// Divides the height of the scene among its parts. If they do not fit, clients become dots, the log gets fewer rows, and
+// blocks of keys become strips.
+
+import { COLUMNS, ROWS_ROOMY } from './rows.js';
+
+/** @import { Size } from './geometry.js' */
+
+/** The heights of a part: the minimum, a comfortable one, and the maximum. */
+/** @typedef {[least: number, fair: number, most: number]} Range */
+/**
+ * The heights within a row: the lane of its messages, the role and text of a replica, its keys, a line of these, its
+ * log, and the labels of its quorums. `lineH` is 0 if keys are drawn as strips.
+ * @typedef {{ lane: number, chipH: number, keysH: number, lineH: number, logH: number, labelH: number }} RowHeights
+ */
+/** @typedef {{ entries: number, requests: number, hasDots: boolean, hasBlocks: boolean, isTight: boolean }} Plan */
+
+/** A client as a numbered dot. */
+export const DOT = { size: 17, step: 18 };
+/** The gap above the queues. */
+export const QUEUE_GAP = 8;
+/** Clients are hidden if their dots would need more lines than this: nobody counts that many. */
+const DOT_LINES_MAX = 6;
+/** @type {RowHeights} */
+const CONDENSED = { lane: 8, chipH: 26, keysH: 8, lineH: 0, logH: 0, labelH: 0 };
+/** @type {Range} */
+const NONE = [0, 0, 0];
+
+/**
+ * @param {Size} size
+ * @param {{ colW: number, isStacked: boolean, isClientBeside: boolean }} columns
+ */
+export function heightsOf(size, columns) {
+  /** @type {(entries: number, requests: number, hasDots: boolean, hasBlocks: boolean, isTight: boolean) => Plan} */
+  const plan = (entries, requests, hasDots, hasBlocks, isTight) => ({
+    entries: Math.min(entries, size.entries),
+    requests,
+    hasDots: hasDots || columns.isStacked,
+    hasBlocks:
+      size.values > 0 ||
+      (hasBlocks && size.keyed && size.rows.length <= ROWS_ROOMY && !size.hasSleeping),
+    isTight,
+  });
+  const plans = [
+    plan(5, 4, false, true, false),
+    plan(3, 4, false, true, false),
+    plan(4, 3, true, true, false),
+    plan(3, 3, true, true, true),
+    plan(3, 2, true, false, true),
+  ];
+  const fits = (/** @type {Plan} */ it) =>
+    totalOf(partsOf(size, columns, it))[it.isTight ? 0 : 1] <= size.height;
+  const chosen = plans.find(fits) ?? plan(2, 2, true, false, true);
+  const parts = partsOf(size, columns, chosen);
+  const [least, fair, most] = totalOf(parts);
+  const sized = (/** @type {Range} */ [a, b, c]) =>
+    size.height < fair
+      ? between(a, b, size.height, least, fair)
+      : between(b, c, size.height, fair, most);
+  const fixed = /** @type {Record<keyof typeof parts.fixed, number>} */ (
+    Object.fromEntries(Object.entries(parts.fixed).map(([name, range]) => [name, sized(range)]))
+  );
+  const rows = size.rows.map(({ lines }, i) => {
+    const ranges = parts.rows[i];
+    if (!ranges) return CONDENSED;
+    const [lane = 0, chipH = 0, keysH = 0, logH = 0, labelH = 0] = ranges.map(sized);
+    const lineH = chosen.hasBlocks ? (keysH - 4) / (size.values > 0 ? 1 : lines) : 0;
+    return { lane, chipH, keysH, lineH, logH, labelH };
+  });
+  return { ...fixed, ...chosen, rows };
+}
+
+/**
+ * @param {Size} size
+ * @param {{ colW: number, isStacked: boolean, isClientBeside: boolean }} columns
+ * @param {Plan} plan
+ */
+function partsOf(size, { colW, isStacked, isClientBeside }, plan) {
+  const { height, hasBar, hasWalls, clients, values } = size;
+  const many = size.rows.length > ROWS_ROOMY;
+  /** The parts above the nodes depend on the height alone, so that the nodes stay where they are. */
+  const steady = (
+    /** @type {number} */ least,
+    /** @type {number} */ low,
+    /** @type {number} */ high,
+  ) => {
+    const fair = Math.max(least, between(low, high, height, 240, 720));
+    return /** @type {Range} */ ([least, fair, fair]);
+  };
+  const dotLines = Math.ceil(clients / Math.max(1, Math.floor(colW / DOT.step)));
+  const dots = dotLines > DOT_LINES_MAX ? 0 : dotLines * DOT.step;
+  const row = (/** @type {Size['rows'][number]} */ { shard, lines, isFolded }) => {
+    const isOpen = shard === size.logShard;
+    const hasWords = isOpen || (size.hasLabels && !isFolded);
+    const square = Math.max(5, (colW - 28) / COLUMNS);
+    const block = times([isStacked ? 2.4 : 3.2, 5, square], lines * (isFolded ? 0.6 : 1));
+    /** @type {Range[]} */
+    const ranges = [
+      isFolded ? [4, 6, 12] : [isOpen ? 21 : 9, 26, 32],
+      isFolded
+        ? [22, 26, 34]
+        : isStacked
+          ? [hasWords ? 44 : 22, 45, 46]
+          : [hasWords ? 30 : 22, 38, 44],
+      !size.keyed ? NONE : plus(values > 0 ? [17, 36, 44] : plan.hasBlocks ? block : [3, 5, 8], 4),
+      isOpen ? plus(times([18, 23, 29], plan.entries), 2) : NONE,
+      isOpen && size.hasLabels ? [20, 22, 26] : NONE,
+    ];
+    return ranges;
+  };
+  /** @satisfies {Record<string, Range>} */
+  const fixed = {
+    heatH: hasBar ? steady(0, 0, 54) : NONE,
+    barH: hasBar ? steady(24, 24, 34) : NONE,
+    flowH: hasBar
+      ? steady(size.hasHandle ? 30 : hasWalls ? 20 : 6, 24, 68)
+      : [hasWalls ? 20 : 1, 20, 20],
+    headH: steady(26, 26, 36),
+    linksH: size.hasLinks ? [17, 17, 17] : NONE,
+    // What is visible of rows that scroll.
+    scrolledH: many ? [90, 176, 42 * size.rows.length] : NONE,
+    // Room for the shard that a split will add.
+    spareH: hasBar && size.rows.length === 1 && !size.logShard ? [0, 0, 110] : NONE,
+    footH: many ? [4, 4, 4] : size.hasGauges ? [14, 22, 26] : [14, 16, 18],
+    queueH:
+      clients === 0
+        ? NONE
+        : plus(plan.hasDots ? [dots, dots, dots] : times([23, 23, 29], clients), QUEUE_GAP),
+    clientLaneH: size.hasClient ? [21, 30, 48] : NONE,
+    clientH:
+      size.hasClient && !isClientBeside ? plus(times([15, 17, 20], plan.requests + 1), 6) : NONE,
+  };
+  return { fixed, rows: many ? [] : size.rows.map(row) };
+}
+
+/** @param {{ fixed: Record<string, Range>, rows: Range[][] }} parts */
+function totalOf({ fixed, rows }) {
+  return [...Object.values(fixed), ...rows.flat()].reduce(
+    ([a, b, c], part) => [a + part[0], b + part[1], c + part[2]],
+    [1, 1, 1],
+  );
+}
+
+/** @type {(range: Range, count: number) => Range} */
+const times = ([least, fair, most], count) => [least * count, fair * count, most * count];
+/** @type {(range: Range, more: number) => Range} */
+const plus = ([least, fair, most], more) => [least + more, fair + more, most + more];
+
+/**
+ * A height that grows from `a` to `b` while the whole grows from `low` to `high`.
+ * @type {(a: number, b: number, whole: number, low: number, high: number) => number}
+ */
+const between = (a, b, whole, low, high) =>
+  a + (b - a) * Math.min(1, Math.max(0, (whole - low) / Math.max(1, high - low)));

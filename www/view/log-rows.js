@@ -1,0 +1,196 @@
+// The open log: an entry stands inside its replica, and an index is a row across the nodes. So a quorum is a band, and a
+// conflict is two terms in one row. Part of the scene.
+
+import { renderSvg } from '../dom.js';
+import { hue, nodeName } from '../format.js';
+import { shardName } from '../selection.js';
+import { nothing, repeat, svg } from '../vendor/lit-html.js';
+import { fitting, shortened, sizeToFit, widthOf } from './measure.js';
+
+/** @import { Focus, LogRows, Quorum, RowEntry, View } from '../types.d.ts' */
+/** @import { Box, Geometry } from './geometry.js' */
+
+/** @type {Record<RowEntry['state'], string>} */
+const STATES = {
+  absent: '',
+  open: 'not known to be committed',
+  committed: 'committed',
+  void: 'committed, without effect',
+  doomed: 'never committed',
+};
+
+/**
+ * The end of a group's log, for a source without a narrator. It has only the logs of the view.
+ * @param {View} view
+ * @returns {LogRows | null}
+ */
+export function endOfLog({ shards: [shard], replicas, logs }) {
+  if (!shard || logs.length === 0) return null;
+  const ends = logs.map(({ entries }) => entries.at(-1)?.index ?? 0).sort((a, b) => b - a);
+  const last = [1, 2, 3, 4].map((back) => (ends[0] ?? 0) - back);
+  const indexes = [...new Set([...ends, ...last])].filter((index) => index > 0);
+  const entries = logs.flatMap(({ replica, entries: all }) => {
+    const committed = replicas.find(({ id }) => id === replica)?.committed ?? 0;
+    return all
+      .filter(({ index }) => indexes.includes(index))
+      .map(({ index, term, kind, text }) => {
+        const state = /** @type {RowEntry['state']} */ (index <= committed ? 'committed' : 'open');
+        return { replica, index, term, words: [text || kind], note: '', state };
+      });
+  });
+  return { shard: shard.id, indexes, subject: null, entries };
+}
+
+export class OpenLog {
+  /**
+   * @param {SVGGElement} root
+   * @param {SVGGElement} bandRoot above the walls
+   */
+  constructor(root, bandRoot) {
+    this.root = root;
+    this.bandRoot = bandRoot;
+  }
+
+  /**
+   * @param {LogRows | null} log
+   * @param {Focus['quorums']} quorums
+   * @param {View} view
+   * @param {Geometry} geometry
+   */
+  update(log, quorums, view, geometry) {
+    if (!log) {
+      for (const root of [this.root, this.bandRoot]) renderSvg(nothing, root);
+      return;
+    }
+    const indexes = log.indexes.slice(0, geometry.entries).sort((a, b) => a - b);
+    const entries = log.entries.filter(({ index }) => indexes.includes(index));
+    const drawIndex = (/** @type {number} */ index, /** @type {number} */ position) => {
+      const { y, h } = geometry.entry(0, position);
+      const text = index < 1e4 ? `${index}` : `…${index % 100}`;
+      const size = sizeToFit(text, geometry.left - 2, geometry.font.small);
+      const isAfterGap = index - (indexes[position - 1] ?? index) > 1;
+      return svg`<path class="gap" d=${isAfterGap ? `M3 ${y - 2}H${geometry.left}` : ''}></path><text class="small index ${index === log.subject ? 'subject' : ''}" x=${geometry.left - 2} y=${y + h / 2 + 4} .style=${`font-size: ${size}px`}>${text}</text>`;
+    };
+    const draw = (/** @type {RowEntry} */ entry) =>
+      drawEntry(entry, indexes.indexOf(entry.index), entry.index === log.subject, view, geometry);
+    renderSvg(
+      svg`<g class=${hue(log.shard)}>
+        <text class="small index subject" x=${geometry.left - 2} y=${geometry.entry(0, 0).y - 3}>${indexes.length > 0 ? 'log' : ''}</text>
+        ${indexes.map(drawIndex)}${repeat(entries, ({ replica, index }) => `${replica} ${index}`, draw)}
+      </g>`,
+      this.root,
+    );
+    const row = geometry.rowOf(log.shard);
+    const boxOf = (/** @type {number} */ node) =>
+      log.subject === null
+        ? { ...geometry.chip(node - 1, row), h: geometry.row(row).chipH }
+        : geometry.entry(node - 1, indexes.indexOf(log.subject));
+    renderSvg(drawQuorums(quorums, boxOf, row, geometry), this.bandRoot);
+  }
+}
+
+/**
+ * @param {RowEntry} entry
+ * @param {number} position
+ * @param {boolean} isSubject
+ * @param {View} view
+ * @param {Geometry} geometry
+ */
+function drawEntry(
+  { replica: id, index, term, words, note, state },
+  position,
+  isSubject,
+  view,
+  geometry,
+) {
+  const replica = view.replicas.find((it) => it.id === id);
+  if (!replica) return nothing;
+  const { x, y, w, h } = geometry.entry(replica.node - 1, position);
+  const size = geometry.font.small;
+  const termW =
+    term === 0 ? 0 : Math.max(geometry.roomy ? h : 0, widthOf(`${term}`, size, true) + 6);
+  const [left, baseline] = [termW + (geometry.roomy ? 6 : 2), h / 2 + size * 0.36];
+  const room = w - left - (geometry.roomy ? 5 : 1);
+  const withNote = note ? fitting(words, room - widthOf(note, size) - 4, size, isSubject) : '';
+  const text =
+    withNote || fitting(words, room, size, isSubject) || shortened(words.at(-1) ?? '', room, size);
+  const [node, isEntry] = [nodeName(replica.node), term > 0];
+  const look = `entry ${state} term-${term % 3} ${isSubject ? 'subject' : ''} ${replica.role === 'asleep' ? 'on-disk' : ''}`;
+  const label = [
+    `entry ${index} on ${node}`,
+    isEntry && `term ${term}`,
+    words[0],
+    STATES[state],
+    note,
+  ];
+  return svg`<g class=${look} role="img" aria-label=${label.filter(Boolean).join(', ')} .style=${`transform: translate(${x}px, ${y}px)`}
+    data-testid=${isEntry ? 'entry' : nothing} data-node=${node} data-shard=${shardName(view, replica.shard)} data-index=${index} data-term=${term}>
+    <rect class="back" rx="4" width=${w} height=${h}></rect>
+    <rect class="term" rx="4" width=${termW} height=${h}></rect>
+    <text class="small term" x=${termW / 2} y=${baseline}>${term || ''}</text>
+    <text class="small words" x=${left} y=${baseline}>${text}</text>
+    <text class="small remark" x=${left + room} y=${baseline}>${withNote && note}</text>
+  </g>`;
+}
+
+/**
+ * A band around each set of voters, with its count below the row. The old voters of a joint configuration are dashed.
+ * @param {Quorum[]} quorums
+ * @param {(node: number) => Box} boxOf what a band surrounds
+ * @param {number} row
+ * @param {Geometry} geometry
+ */
+function drawQuorums(quorums, boxOf, row, geometry) {
+  const { left, width, font, size } = geometry;
+  const labelY = geometry.row(row).y + geometry.row(row).h + 3;
+  const names = quorums.length > 1 ? ['old', 'new'] : [''];
+  const room = (width - left) / quorums.length - 16;
+  let free = left - 2;
+  return quorums.map(({ nodes, counted, needed, claim }, i) => {
+    const members = size.order.filter((node) => nodes.includes(node));
+    const margin = i === 0 ? 1.5 : 4;
+    // A band is interrupted where a node is no voter.
+    const isMember = (/** @type {number} */ node, /** @type {number} */ by) =>
+      nodes.includes(size.order[size.order.indexOf(node) + by] ?? 0);
+    const ends = members.filter((node) => !isMember(node, 1)).map(boxOf);
+    const bands = members
+      .filter((node) => !isMember(node, -1))
+      .map(boxOf)
+      .map(({ x, y, h }, at) => {
+        const end = (ends[at]?.x ?? 0) + (ends[at]?.w ?? 0);
+        return { x: x - margin, y: y - margin, w: end - x + 2 * margin, h: h + 2 * margin };
+      });
+    const [first, last] = [bands[0], bands.at(-1)];
+    if (!first || !last) return nothing;
+    const isReached = counted.length >= needed;
+    const count = `${members.map((node) => (counted.includes(node) ? '●' : '○')).join('')} ${counted.length} of ${nodes.length}`;
+    const [long, short] = isReached
+      ? [': a majority ✓', ' ✓']
+      : [`, but ${needed} are needed`, `, needs ${needed}`];
+    const name = names[i] ? `${names[i]} voters ` : '';
+    const who = members.filter((node) => counted.includes(node));
+    const wordings = [
+      ...(name && who.length > 0
+        ? [`${name}${count} (${who.map(nodeName).join(', ')})${long}`]
+        : []),
+      `${name}${count} ${claim}${long}`,
+      `${name}${count}${short}`,
+      `${names[i]} ${count}${short}`,
+      `${names[i]} ${count}`,
+    ];
+    const text = fitting(wordings, room, font.small, true);
+    const w = widthOf(text, font.small, true) + 12;
+    const stem = i === 0 ? boxOf(who[0] ?? members[0] ?? 1).x - margin : last.x + last.w;
+    const x = Math.max(
+      free,
+      Math.min(i === 0 ? stem : stem - w, width - 1 - w - (quorums.length - 1 - i) * (room + 16)),
+    );
+    free = x + w + 4;
+    return svg`<g class="quorum ${names[i]} ${isReached ? 'reached' : ''}">
+      ${bands.map((it) => svg`<rect class="band" rx="6" x=${it.x} y=${it.y} width=${it.w} height=${it.h}></rect>`)}
+      <path class="band" d="M${stem} ${first.y + first.h - 5}V${labelY + 8}"></path>
+      <rect class="back" rx="5" x=${x} y=${labelY} width=${w} height="16"></rect>
+      <text class="small" x=${x + 6} y=${labelY + 12}>${text}</text>
+    </g>`;
+  });
+}
