@@ -231,7 +231,10 @@ fn check_upgrades(upgraded: &[u16], run: &Simulation) -> Check {
         true => Check::new(true, "Each node was off for a second, without an outage.".into()),
         false => Check::new(
             false,
-            format!("{} must still come back after a second off.", list(&left, "and")),
+            format!(
+                "Not upgraded yet: {}. Keep each one off for a second, and restart it.",
+                list(&left, "and")
+            ),
         ),
     }
 }

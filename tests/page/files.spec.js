@@ -370,7 +370,7 @@ test('a picture has no invitation to press something', async ({ page }) => {
   await open(page);
   await expect(page.getByText('Switch n1 off')).toBeVisible();
   const picture = (await saved(page, 'Scene as SVG')).toString();
-  expect(picture).toContain('from request to reply');
+  expect(picture).toContain('clients at n1: latency');
   expect(picture).not.toContain('Switch n1 off');
 });
 

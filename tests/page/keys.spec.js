@@ -23,7 +23,7 @@ function observe(page) {
     const slid = /** @type {(string | null)[]} */ ([]);
     const { animate } = Element.prototype;
     Element.prototype.animate = function (...args) {
-      slid.push(this.getAttribute('data-node'));
+      if (!this.closest('.client')) slid.push(this.getAttribute('data-node'));
       return animate.apply(this, args);
     };
     Reflect.set(globalThis, 'slid', slid);

@@ -21,10 +21,19 @@ async function settle() {
   for (let frames = 0; frames < 3; frames += 1) await new Promise(requestAnimationFrame);
 }
 
-for (const run of ['', ...LESSONS]) {
-  const tag = ['', 'why-joint-off'].includes(run) ? [] : '@nightly';
-  test(`each stop of ${run || 'the story'} is legible`, { tag }, async ({ page }) => {
-    await open(page, `?speed=100${run && `#scenario=${run}`}`);
+/** The page itself, a frame of the least size, and a projector. */
+const WALKS = [
+  ...['', ...LESSONS].map((run) => ({ query: '', run, sizes: SIZES })),
+  ...['', 'why-epoch-off'].flatMap((run) => [
+    { query: '&embed', run, sizes: [{ width: 600, height: 360 }] },
+    { query: '&lecture', run, sizes: [{ width: 1280, height: 720 }] },
+  ]),
+];
+
+for (const { query, run, sizes } of WALKS) {
+  const tag = ['', 'why-joint-off'].includes(run + query) ? [] : '@nightly';
+  test(`each stop of ${run || 'the story'} is legible ${query}`, { tag }, async ({ page }) => {
+    await open(page, `?speed=100${query}${run && `#scenario=${run}`}`);
     if (!run) await runPhases(page, 4);
     const [headline, previous] = [page.locator('#headline'), button(page, 'Previous sentence')];
     await expect(headline).toHaveAttribute('data-caption', run ? 'ending' : 'won-back');
@@ -33,7 +42,7 @@ for (const run of ['', ...LESSONS]) {
     for (;;) {
       await expect(headline).not.toHaveAttribute('aria-busy');
       const stop = await headline.getAttribute('data-caption');
-      for (const size of SIZES) {
+      for (const size of sizes) {
         await page.setViewportSize(size);
         await page.evaluate(settle);
         const found = await page.evaluate(illegibleTexts);

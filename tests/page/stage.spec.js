@@ -1,6 +1,15 @@
 // The stage shows the terms and the fate of entries, and what becomes of a message. Translation does not garble it.
 
-import { button, expect, nodesWith, open, openTab, showEverything, test } from './scope.js';
+import {
+  button,
+  expect,
+  nextStop,
+  nodesWith,
+  open,
+  openTab,
+  showEverything,
+  test,
+} from './scope.js';
 
 test('both nodes of a minority show that their entries are never committed', async ({ page }) => {
   await open(page);
@@ -35,7 +44,7 @@ test('both nodes of a minority show that their entries are never committed', asy
 test('a message that is dropped by hand dies on the stage, and its retry is shown', async ({
   page,
 }) => {
-  await open(page, '?speed=1/50');
+  await open(page, '?speed=1');
   await button(page, 'Next sentence').click();
   await page.locator('#headline[data-caption=propose-split]:not([aria-busy])').waitFor();
   await showEverything(page);
@@ -44,8 +53,9 @@ test('a message that is dropped by hand dies on the stage, and its retry is show
   await button(page, 'Show less').click();
   await expect(page.locator('#headline')).toHaveText(/n1.*n3.*lost/);
   await expect(page.locator('.loss')).toHaveCount(1);
-  await button(page, 'Play').click();
-  await page.getByRole('link', { name: /again/ }).click();
+  const press = () => button(page, 'Next sentence').click();
+  while (!(await nextStop(page, press)).startsWith('resent'));
+  await expect(page.locator('#headline')).toHaveText('n1 sends n3 the lost entry again.');
   await expect(page.locator('.parcel:not(.lost)')).toHaveText(/▸ n3/);
 });
 

@@ -98,8 +98,13 @@ test('every sentence can be read before the next one comes, even with late frame
   });
   await button(page, 'Next phase').click();
   await reachPhase(page, 2);
+  expect(await page.evaluate('seen.length')).toBe(6);
+  await page.waitForTimeout(3000);
+  // The run is fast just before an election, and the main button does not offer to skip that.
+  await button(page, 'Crash n1').click();
+  await expect(page.locator('#next')).toContainText('Go on to the next sentence');
+  await expect(page.locator('#headline')).toHaveText(/votes for/);
   const seen = await page.evaluate(() => /** @type {*} */ (globalThis).seen);
-  expect(seen.length).toBe(6);
   for (let i = 1; i < seen.length; i += 1) {
     const [from, text] = seen[i - 1];
     const words = text.split(' ').length;

@@ -84,8 +84,8 @@ export class CaptionSteps {
     if (store.state.runId !== runId) return;
     // Other captions may have the same timestamp, so select this one explicitly.
     const newestId = captionsOf(store.state).at(-1)?.id ?? '';
-    if (id !== newestId) store.set({ caption: { id, newestId } });
-    else if (goesToHead) session.wait();
+    store.set({ caption: { id, newestId } });
+    if (id === newestId && goesToHead) session.wait();
   }
 
   /** Continues the run up to its next caption. */

@@ -76,9 +76,10 @@ export class Tools {
     const button =
       view && buttonsFor(view, selection, sceneDetails).find((other) => other.id === id);
     if (!button) return;
-    // The toolbar would hide the new replica, and on a phone the split too.
+    // The toolbar would hide the new replica or the lost message, and on a phone the split too.
     if (
       selection.kind === 'place' ||
+      button.command.type === 'drop_message' ||
       (button.command.type === 'split' && this.scene.geometry?.isStacked)
     )
       this.store.set(selectionFor(view, 'none:0'));

@@ -146,6 +146,7 @@ export class Run {
     if (!wasm || !this.keyframing?.isQuick) return null;
     const headline = () => identityOf(wasm.engine.commentary().steps.at(-1));
     const [before, stops] = [headline(), { atPhaseEnd: true, atFindings: true, atEvents: true }];
+    const start = this.position;
     this.keep();
     let position;
     try {
@@ -157,6 +158,8 @@ export class Run {
     }
     this.#restore(BEFORE_NEXT_RUN);
     this.dropKept();
+    // The player still needs to know why the run has stopped here.
+    this.position = start;
     return position?.timeNs ?? null;
   }
 

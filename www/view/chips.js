@@ -186,7 +186,7 @@ class Chip {
     const [{ chipH }, disc] = [geometry.row(row), geometry.disc(row)];
     const shard = shardName(view, replica.shard);
     const roles = rolesOf(replica, view);
-    const isNamed = view.shards.length > (size.hasBar || !size.hasClient ? SHARDS_UNNAMED_MAX : 1);
+    const isNamed = view.shards.length > (size.hasBar ? SHARDS_UNNAMED_MAX : 1);
     const tags = tagsOf(replica, view, geometry, detail);
     const isUrgent = replica.role === 'candidate' || silenceOf(replica, view) !== '';
     const said = remark && (remark.isBad || !isUrgent) ? remark.words : null;
@@ -258,7 +258,7 @@ function tagsOf({ id, shard, role, term, epoch }, view, { size }, detail) {
   const terms = [`term ${term}`, `t${term}`];
   // In a single group, a replica's id is just its node's id.
   if (detail === 'numbers') return hasKeys() ? [`r${id} · term ${term}`, ...terms] : terms;
-  if (size.hasClient && !size.hasBar && view.replicas.some((it) => it.epoch[0] > 1))
+  if (size.keyed && !size.hasBar && view.replicas.some((it) => it.epoch[0] > 1))
     return [`term ${term} · epoch ${epoch[0]}`, `epoch ${epoch[0]}`];
   return size.logShard === shard ? terms : [];
 }

@@ -85,7 +85,7 @@ export class Geometry {
     /** The number of rows of the open log. */
     this.entries = heights.entries;
     /** How many client dots fit side by side; 0 if each client has a line of text. */
-    this.dotsInLine = heights.hasDots ? Math.floor(this.colW / DOT.step) : 0;
+    this.dotsInLine = heights.hasDots ? heights.dotsInLine : 0;
     this.hasQueues = queueH > QUEUE_GAP;
     this.clientStep = heights.hasDots ? DOT.step : (queueH - QUEUE_GAP) / Math.max(1, size.clients);
     this.clientLaneH = clientLaneH;

@@ -66,7 +66,7 @@ export function heightsOf(size, columns) {
     const lineH = chosen.hasBlocks ? (keysH - 4) / (size.values > 0 ? 1 : lines) : 0;
     return { lane, chipH, keysH, lineH, logH, labelH };
   });
-  return { ...fixed, ...chosen, rows };
+  return { ...fixed, ...chosen, rows, dotsInLine: dotsIn(columns.colW) };
 }
 
 /**
@@ -86,7 +86,7 @@ function partsOf(size, { colW, isStacked, isClientBeside }, plan) {
     const fair = Math.max(least, between(low, high, height, 240, 720));
     return /** @type {Range} */ ([least, fair, fair]);
   };
-  const dotLines = Math.ceil(clients / Math.max(1, Math.floor(colW / DOT.step)));
+  const dotLines = Math.ceil(clients / dotsIn(colW));
   const dots = dotLines > DOT_LINES_MAX ? 0 : dotLines * DOT.step;
   const row = (/** @type {Size['rows'][number]} */ { shard, lines, isFolded }) => {
     const isOpen = shard === size.logShard;
@@ -140,6 +140,8 @@ function totalOf({ fixed, rows }) {
   );
 }
 
+/** The last dot of a line may reach into the gap between two nodes. */
+const dotsIn = (/** @type {number} */ colW) => Math.floor((colW + 4) / DOT.step);
 /** @type {(range: Range, count: number) => Range} */
 const times = ([least, fair, most], count) => [least * count, fair * count, most * count];
 /** @type {(range: Range, more: number) => Range} */

@@ -24,13 +24,14 @@ const LABEL_HEIGHT = 17;
 export function drawLabels(focus, state, view, geometry, root) {
   /** @type {Box[]} */
   const taken = [];
+  const end = geometry.card((geometry.size.order.at(-1) ?? 1) - 1).x + geometry.colW;
   /** @type {(text: string, curve: Curve, part: number, isLost: boolean) => unknown} */
   const drawLabel = (text, curve, part, isLost) => {
     const [{ x: middle, y: height }, [top, bottom]] = [along(curve, part), curve.lane];
     const [w, h] = [widthOf(text, geometry.font.small, true) + 12, LABEL_HEIGHT];
     // The words of a lost message stand before its cross, on the side of its sender.
     const back = isLost ? Math.sign(curve.to.x - curve.from.x) * (w / 2 + 9) : 0;
-    const x = Math.max(geometry.left, Math.min(middle - back - w / 2, geometry.width - w));
+    const x = Math.max(geometry.left, Math.min(middle - back - w / 2, end - w));
     const y = Math.max(top, Math.min(height - h / 2, bottom - h - 4));
     const isCovered = taken.some((it) => x < it.x + it.w && it.x < x + w && Math.abs(it.y - y) < h);
     if (isCovered || bottom - top < h + 3) return nothing;
@@ -81,7 +82,8 @@ export function drawLabels(focus, state, view, geometry, root) {
 /** @type {(text: string, receiver: string, curve: Curve) => string} */
 function withArrow(text, receiver, { from, to }) {
   if (Math.abs(from.y - to.y) > 2) return `${from.y > to.y ? '↑' : '↓'} ${text}`;
-  return from.x < to.x ? `${text} ▸ ${receiver}` : `${receiver} ◂ ${text}`;
+  const name = receiver === 'c1' ? 'client' : receiver;
+  return from.x < to.x ? `${text} ▸ ${name}` : `${name} ◂ ${text}`;
 }
 
 /**

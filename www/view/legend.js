@@ -58,7 +58,7 @@ const ENTRIES = [
   ['applied', 'fence', 'cancelled merge: fence'],
   ['applied', 'thaw', 'cancelled merge: thaw'],
   ['applied', 'membership', 'membership change'],
-  ['applied', 'blank', "a new leader's blank entry"],
+  ['applied', 'blank', 'an empty entry, such as the first one of a new leader'],
 ];
 
 /** @type {[string, string][]} */

@@ -143,54 +143,57 @@ function drawEntry(
 function drawQuorums(quorums, boxOf, row, geometry) {
   const { left, width, font, size } = geometry;
   const labelY = geometry.row(row).y + geometry.row(row).h + 3;
-  const names = quorums.length > 1 ? ['old', 'new'] : [''];
-  const room = (width - left) / quorums.length - 16;
+  const labelled = quorums.map((quorum, i) => {
+    const name = quorums.length > 1 ? (['old', 'new'][i] ?? '') : '';
+    const room = (width - left) / quorums.length - 16;
+    const text = fitting(labelsOf(quorum, name, size.order), room, font.small, true);
+    const bands = bandsOf(quorum.nodes, size.order, boxOf, i === 0 ? 1.5 : 4);
+    const [from = 0, to = 0] = [bands[0]?.x, Math.max(...bands.map(({ x, w }) => x + w))];
+    return { ...quorum, name, text, bands, from, to, w: widthOf(text, font.small, true) + 12 };
+  });
+  // The left label hangs from the left end of its band, and the right one from the right end.
+  labelled.sort((a, b) => a.from + a.to - b.from - b.to);
   let free = left - 2;
-  return quorums.map(({ nodes, counted, needed, claim }, i) => {
-    const members = size.order.filter((node) => nodes.includes(node));
-    const margin = i === 0 ? 1.5 : 4;
-    // A band is interrupted where a node is no voter.
-    const isMember = (/** @type {number} */ node, /** @type {number} */ by) =>
-      nodes.includes(size.order[size.order.indexOf(node) + by] ?? 0);
-    const ends = members.filter((node) => !isMember(node, 1)).map(boxOf);
-    const bands = members
-      .filter((node) => !isMember(node, -1))
-      .map(boxOf)
-      .map(({ x, y, h }, at) => {
-        const end = (ends[at]?.x ?? 0) + (ends[at]?.w ?? 0);
-        return { x: x - margin, y: y - margin, w: end - x + 2 * margin, h: h + 2 * margin };
-      });
-    const [first, last] = [bands[0], bands.at(-1)];
-    if (!first || !last) return nothing;
-    const isReached = counted.length >= needed;
-    const count = `${members.map((node) => (counted.includes(node) ? '●' : '○')).join('')} ${counted.length} of ${nodes.length}`;
-    const [long, short] = isReached
-      ? [': a majority ✓', ' ✓']
-      : [`, but ${needed} are needed`, `, needs ${needed}`];
-    const name = names[i] ? `${names[i]} voters ` : '';
-    const who = members.filter((node) => counted.includes(node));
-    const wordings = [
-      ...(name && who.length > 0
-        ? [`${name}${count} (${who.map(nodeName).join(', ')})${long}`]
-        : []),
-      `${name}${count} ${claim}${long}`,
-      `${name}${count}${short}`,
-      `${names[i]} ${count}${short}`,
-      `${names[i]} ${count}`,
-    ];
-    const text = fitting(wordings, room, font.small, true);
-    const w = widthOf(text, font.small, true) + 12;
-    const stem = i === 0 ? boxOf(who[0] ?? members[0] ?? 1).x - margin : last.x + last.w;
-    const x = Math.max(
-      free,
-      Math.min(i === 0 ? stem : stem - w, width - 1 - w - (quorums.length - 1 - i) * (room + 16)),
-    );
+  return labelled.map(({ name, text, bands, from, to, w, counted, needed }, i) => {
+    const stem = i === 0 ? from : to;
+    const end = width - 1 - (labelled[i + 1]?.w ?? -4) - 4;
+    const x = Math.max(free, Math.min(i === 0 ? stem : stem - w, end - w));
     free = x + w + 4;
-    return svg`<g class="quorum ${names[i]} ${isReached ? 'reached' : ''}">
+    return svg`<g class="quorum ${name} ${counted.length >= needed ? 'reached' : ''}">
       ${bands.map((it) => svg`<rect class="band" rx="6" x=${it.x} y=${it.y} width=${it.w} height=${it.h}></rect>`)}
-      <path class="band" d="M${stem} ${first.y + first.h - 5}V${labelY + 8}"></path>
+      <path class="band" d="M${stem} ${(bands[0]?.y ?? 0) + 9}V${labelY}H${x + w / 2}"></path>
       <rect class="back" rx="5" x=${x} y=${labelY} width=${w} height="16"></rect>
       <text class="small" x=${x + 6} y=${labelY + 12}>${text}</text>
     </g>`;
   });
+}
+
+/**
+ * A box around each run of neighbouring voters.
+ * @type {(voters: number[], order: number[], boxOf: (node: number) => Box, margin: number) => Box[]}
+ */
+function bandsOf(voters, order, boxOf, margin) {
+  const votes = order.map((node) => voters.includes(node));
+  return order.flatMap((node, i) => {
+    if (!votes[i] || votes[i - 1]) return [];
+    const { x, y, h } = boxOf(node);
+    const last = boxOf(order.find((_, at) => at >= i && !votes[at + 1]) ?? node);
+    return { x: x - margin, y: y - margin, w: last.x + last.w - x + 2 * margin, h: h + 2 * margin };
+  });
+}
+
+/**
+ * The count of a quorum, from the longest wording to the shortest.
+ * @type {(quorum: Quorum, name: string, order: number[]) => string[]}
+ */
+function labelsOf({ nodes, counted, needed, claim }, name, order) {
+  const dots = order.map((it) => (counted.includes(it) ? '●' : nodes.includes(it) ? '○' : ''));
+  const count = `${dots.join('')} ${counted.length} of ${nodes.length}`;
+  const [long, short] =
+    counted.length >= needed
+      ? [': a majority ✓', ' ✓']
+      : [`, but ${needed} are needed`, `, needs ${needed}`];
+  const [voters, who] = [name && `${name} voters `, counted.map(nodeName).join(', ')];
+  const whole = voters + count + (name && who ? ` (${who})` : ` ${claim}`) + long;
+  return [whole, voters + count + short, `${name} ${count}${short}`, `${name} ${count}`];
 }

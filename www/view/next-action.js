@@ -107,6 +107,9 @@ export function nextAction(state) {
       ? { label: 'Fix it', about: remedy.about, busy: false, command: remedy.command }
       : { label: 'Next phase', about, busy: playing && !state.commentary, skips: playing };
   }
+  // A remedy at once would skip the election.
+  if (playing && state.commentary && view.incidents.some((it) => awaitsRecovery(it, state)))
+    return toResult;
   const [remedy] = remedies;
   // Splits and moves need placement and a quorum, so offer no next phase without them.
   const next = remedy && (view.placementDown || lacksQuorum(state)) ? null : nextPhaseOf(state);

@@ -19,6 +19,8 @@ import { fitting, widthOf } from './measure.js';
 /** @import { Client, Focus, PendingRequest, State, View } from '../types.d.ts' */
 /** @import { Box, Geometry } from './geometry.js' */
 
+const BOUNCE = [{ offset: 0.35, translate: '-16px 6px' }];
+
 export class Queues {
   /** @param {SVGGElement} root */
   constructor(root) {
@@ -37,8 +39,9 @@ export class Queues {
    * @param {Geometry} geometry
    * @param {State} state
    * @param {Focus | null} focus
+   * @param {boolean} animates
    */
-  update(view, geometry, state, focus) {
+  update(view, geometry, state, focus, animates) {
     const clients = geometry.hasQueues ? view.clients : [];
     const before = this.places;
     this.places = new Map();
@@ -61,6 +64,8 @@ export class Queues {
       const isChosen = state.selection.kind === 'client' && state.selection.id === client.id;
       const request = state.requests.find((it) => it.client === client.id);
       pill.draw({ ...client, request }, view, geometry, this.places.get(client.id), isChosen);
+      if (animates && client.attempts > Math.max(1, pill.attempts)) pill.body.animate(BOUNCE, 700);
+      pill.attempts = client.attempts;
       pill.element.toggleAttribute('data-subject', focus?.rerouted?.[0] === client.id);
     });
     renderSvg(
@@ -137,7 +142,9 @@ class Pill {
       'data-pick': `client:${id}`,
       'data-testid': 'client',
     });
-    this.element.append(this.tap, createSvg('g', { class: 'body' }, this.back, this.text));
+    this.body = createSvg('g', {}, this.back, this.text);
+    this.element.append(this.tap, this.body);
+    this.attempts = 0;
     /** @type {Geometry | null} */
     this.fitted = null;
   }
@@ -159,7 +166,7 @@ class Pill {
     setAttribute(
       this.element,
       'class',
-      `client ${hue(shard?.id ?? null)} ${state}${attempts > 1 ? ` retry-${attempts % 2}` : ''}${chosen ? ' chosen' : ''}`,
+      `client ${hue(shard?.id ?? null)} ${state}${chosen ? ' chosen' : ''}`,
     );
     setAttribute(this.element, 'aria-pressed', geometry.dotsInLine > 0 ? null : String(chosen));
     // An idle client is hidden.

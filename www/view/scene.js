@@ -35,6 +35,7 @@ const HANDLE_HEIGHT = 14;
 const [LECTURE_WIDTH, LECTURE_HEIGHT] = [732, 250];
 /** A lesson has few things to show, so its scene grows beyond this size. */
 const [LESSON_WIDTH, LESSON_HEIGHT] = [880, 520];
+const SHRINK_MIN = 0.8;
 /** With more shards, there is no room to open the log of one. */
 const SHARDS_WITH_LOG_MAX = 3;
 /** The highest speed (virtual seconds per real second) at which elements are animated. */
@@ -102,8 +103,9 @@ export class Scene {
     this.headlineId = '';
     /** Cached, because reading it from the DOM forces a layout. */
     this.scroll = { x: 0, y: 0 };
-    /** In the units of the picture: pixels of the page, divided by `zoom`. */
+    /** Pixels of the page, divided by `growth`. `zoom` is the scale at which the picture is finally drawn. */
     this.size = { width: 0, height: 0 };
+    this.growth = 1;
     this.zoom = 1;
     this.stageSize = { width: 0, height: 0 };
     new ResizeObserver(([entry]) => this.#resize(entry)).observe(this.stage);
@@ -191,7 +193,7 @@ export class Scene {
       );
       this.targets.update(view, geometry, state);
       this.log.update(log, focus?.quorums ?? [], view, geometry);
-      this.queues.update(view, geometry, state, focus);
+      this.queues.update(view, geometry, state, focus, animates);
       renderSvg(
         drawClientBox(state.commentary?.client ?? null, geometry, selection.kind === 'client'),
         this.client,
@@ -240,16 +242,22 @@ export class Scene {
       hasLinks: drawnLinks(view, details?.sides ?? []).length > 0,
       hasWalls: bySide.length > 0,
     };
-    const shape = JSON.stringify([size, this.zoom]);
+    const shape = JSON.stringify([size, this.growth]);
     if (this.geometry && shape === this.shape) return this.geometry;
     // Replicas glide when a shard is added or removed, but not when the window is resized.
     const resized = this.geometry?.size.width !== width || this.geometry?.size.height !== height;
     this.root.classList.toggle('no-ease', resized);
     this.shape = shape;
-    this.geometry = new Geometry(size);
-    // In a short window, an open log takes the place of the key bar.
-    if (this.geometry.height > height && log && !size.hasHandle)
-      this.geometry = new Geometry({ ...size, hasBar: false });
+    const least = new Geometry(size);
+    // A scene that is slightly too tall shrinks, instead of scrolling.
+    const shrink =
+      height / least.height >= SHRINK_MIN && !least.pinsNodes ? height / least.height : 1;
+    this.zoom = this.growth * shrink;
+    this.geometry = new Geometry({
+      ...size,
+      width: Math.floor(width / shrink),
+      height: height / shrink,
+    });
     const { top, nodesBottom, pinsNodes, font } = this.geometry;
     this.surface.style.setProperty('--title', `${font.title}px`);
     this.surface.style.setProperty('--small', `${font.small}px`);
@@ -261,7 +269,7 @@ export class Scene {
     const cover = `M0 0H${wide}V${top}H0zM0 ${nodesBottom + 1}H${wide}V${height}H0z`;
     this.cover.setAttribute('d', pinsNodes ? cover : '');
     for (const layer of [this.keys.root, this.keys.flowRoot])
-      layer.toggleAttribute('hidden', !this.geometry.size.hasBar);
+      layer.toggleAttribute('hidden', !size.hasBar);
     this.#pin();
     return this.geometry;
   }
@@ -274,7 +282,8 @@ export class Scene {
   #pin() {
     this.root.classList.toggle('scrolled', this.pinnedY > 0);
     this.root.style.setProperty('--pinned-y', `${this.pinnedY}px`);
-    const isCut = (this.geometry?.height ?? 0) > this.size.height + this.scroll.y + 1;
+    const { height = 0, size = this.size } = this.geometry ?? {};
+    const isCut = height > size.height + this.scroll.y + 1;
     this.root.classList.toggle('cut', isCut);
   }
 
@@ -360,7 +369,7 @@ export class Scene {
   #resize(entry) {
     if (!entry) return;
     const { width, height } = entry.contentRect;
-    this.stageSize = { width, height };
+    [this.stageSize, this.headlineId] = [{ width, height }, ''];
     this.#zoom(this.store.state);
     this.store.changed();
   }
@@ -372,9 +381,9 @@ export class Scene {
       ? [LECTURE_WIDTH, LECTURE_HEIGHT]
       : [LESSON_WIDTH, LESSON_HEIGHT];
     const grows = state.isLecture || isLesson(state);
-    this.zoom = grows ? Math.max(1, Math.min(width / fairWidth, height / fairHeight)) : 1;
-    this.size.width = Math.floor(width / this.zoom);
-    this.size.height = Math.floor(height / this.zoom);
+    this.growth = grows ? Math.max(1, Math.min(width / fairWidth, height / fairHeight)) : 1;
+    this.size.width = Math.floor(width / this.growth);
+    this.size.height = Math.floor(height / this.growth);
   }
 
   /**

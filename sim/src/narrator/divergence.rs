@@ -35,14 +35,15 @@ impl Divergences {
                     Divergence { shard, node: node.id(), term, index, entries: Vec::new() };
                 found.read(cluster).filter(|_| !found.entries.is_empty()).map(|()| found)
             });
-            return Some(self.0.as_ref()?.step(false));
+            return Some(self.0.as_ref()?.step(None));
         };
         match *event {
             EventKind::Applied { node, shard, index, .. }
             | EventKind::SnapshotInstalled { node, shard, index, .. }
                 if (node, shard) == (followed.node, followed.shard) && index >= followed.index =>
             {
-                return Some(self.0.take()?.step(true));
+                let is_log = matches!(event, EventKind::Applied { .. });
+                return Some(self.0.take()?.step(Some(if is_log { "log" } else { "snapshot" })));
             }
             EventKind::NodeCrashed { node, .. } if node == followed.node => self.0 = None,
             // A leader that has not learned of its successor keeps appending, and trying to send.
@@ -67,8 +68,8 @@ impl Divergence {
         (count <= ENTRIES_MAX).then_some(())
     }
 
-    fn step(&self, is_overwritten: bool) -> Step {
+    fn step(&self, overwritten_by: Option<&'static str>) -> Step {
         let Self { shard, node, .. } = *self;
-        Step::Divergence { shard, node, entries: self.entries.clone(), is_overwritten }
+        Step::Divergence { shard, node, entries: self.entries.clone(), overwritten_by }
     }
 }

@@ -27,7 +27,8 @@ pub(crate) enum Step {
         shard: ShardId,
         node: NodeId,
         entries: Vec<Entry>,
-        is_overwritten: bool,
+        /// What has overwritten them: the new leader's `log` or its `snapshot`.
+        overwritten_by: Option<&'static str>,
     },
     /// Something did not go as planned. The narrator reports it even if a scenario or a script leaves it out.
     Setback(ShardId, Setback),

@@ -21,8 +21,8 @@ pub struct Quorum {
     pub counted: Vec<u16>,
     /// The size of their majority.
     pub needed: usize,
-    /// What the counted voters have done, such as `have stored it`.
-    pub claim: &'static str,
+    /// What the counted voters have done, such as `have it on disk`.
+    pub claim: String,
 }
 
 impl Source<'_> {
@@ -34,11 +34,11 @@ impl Source<'_> {
             self.cluster.node(NodeId(best.node)).ok()?.newest_membership(shard)
         };
         let count =
-            |membership: Option<Membership>, claim, counts: &dyn Fn(&ReplicaView) -> bool| {
+            |membership: Option<Membership>, claim: &str, counts: &dyn Fn(&ReplicaView) -> bool| {
                 let quorum = |nodes: Vec<u16>| {
                     let voters = self.replicas(shard).filter(|it| nodes.contains(&it.node));
                     let counted = voters.filter(|it| counts(it)).map(|it| it.node).collect();
-                    Quorum { counted, needed: nodes.len() / 2 + 1, nodes, claim }
+                    Quorum { counted, needed: nodes.len() / 2 + 1, nodes, claim: claim.into() }
                 };
                 membership.iter().flat_map(voter_sets).map(quorum).collect()
             };
@@ -58,7 +58,12 @@ impl Source<'_> {
                     EntryPayload::Membership(own) => Some(own.clone()),
                     _ => newest(&has),
                 };
-                count(membership, "have it on disk", &has)
+                let mut in_row = self.replicas(shard).filter_map(|it| self.read(it, index));
+                let claim = match in_row.all(|it| it.log_id == entry.log_id) {
+                    true => "have it on disk".into(),
+                    false => format!("have the entry of term {}", entry.log_id.leader_id.term),
+                };
+                count(membership, &claim, &has)
             }
             (_, None) => Vec::new(),
         }

@@ -76,20 +76,20 @@ pub(super) fn divergence(
     shard: ShardId,
     node: NodeId,
     entries: &[Entry],
-    is_overwritten: bool,
+    overwritten_by: Option<&str>,
 ) -> Sentence {
     let count = entries.len();
     let noun = if count == 1 { "entry" } else { "entries" };
-    let (topic, text) = match is_overwritten {
-        false => (
+    let (topic, text) = match overwritten_by {
+        None => (
             Topic::Diverged,
             format!(
                 "{node} has **{count} {noun}** that no majority stored, and that cannot commit."
             ),
         ),
-        true => (
+        Some(by) => (
             Topic::Overwritten,
-            format!("{node} follows the new leader, whose log **overwrites** its {count} {noun}."),
+            format!("{node} follows the new leader, whose {by} **overwrites** its {count} {noun}."),
         ),
     };
     let details = "These entries were never committed, so no client was told that they are done. The clients send \

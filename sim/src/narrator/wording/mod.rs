@@ -106,8 +106,8 @@ pub(super) fn of(step: &Step) -> Sentence {
     match *step {
         Step::Phase(step) => of_phase(step),
         Step::Election(shard, ref step) => faults::election(shard, step).about(shard),
-        Step::Divergence { shard, node, ref entries, is_overwritten } => {
-            faults::divergence(shard, node, entries, is_overwritten).about(shard)
+        Step::Divergence { shard, node, ref entries, overwritten_by } => {
+            faults::divergence(shard, node, entries, overwritten_by).about(shard)
         }
         Step::Setback(shard, ref what) => faults::setback(shard, what).about(shard),
         Step::Background(step) => faults::background(step),

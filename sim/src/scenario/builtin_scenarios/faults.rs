@@ -153,10 +153,10 @@ pub(super) const MINORITY: Scenario = Scenario {
         "cut": Background(Isolated(_)),
         "silence"? Election(_, ElectionStep::Silence(_)),
         "other": Election(_, ElectionStep::Won(_)),
-        "diverged": Divergence { is_overwritten: false, .. },
+        "diverged": Divergence { overwritten_by: None, .. },
         "writes": Background(Written(..)),
         "healed": Background(Healed),
-        "overwritten": Divergence { is_overwritten: true, .. },
+        "overwritten": Divergence { overwritten_by: Some(_), .. },
     ],
     ending: Ending::Answer(
         |it| {
