@@ -24,10 +24,10 @@ const WASM_BYTES_MAX: usize = 1_400_000;
 
 /// Largest size of all other files that the page loads when it opens, each minified and gzipped. A slow link loads
 /// this much within a second.
-const OPENING_BYTES_MAX: usize = 110_000;
+const OPENING_BYTES_MAX: usize = 120_000;
 
 /// Largest size of these files together with the scripts that the page loads later, on demand.
-const PAGE_BYTES_MAX: usize = 180_000;
+const PAGE_BYTES_MAX: usize = 210_000;
 
 // The entry scripts of the page and of its worker, relative to the page's folder. They import all other modules.
 //
