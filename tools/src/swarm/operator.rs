@@ -50,7 +50,15 @@ pub(super) fn rearrange(
             if found.is_some() {
                 return found;
             }
-            rearranged.extend(simulation.descriptors().iter().map(|d| d.shard).max());
+            // The new shard has the target that its parent had before the move, and may still have to reach it.
+            let child = simulation.descriptors().into_iter().find(|d| d.range.start == key);
+            if let Some(Descriptor { shard, .. }) = child {
+                let found = wait_until_settled(simulation, shard, &voters_left, limit);
+                if found.is_some() {
+                    return found;
+                }
+                rearranged.push(shard);
+            }
         }
     }
     check_idle_after_restart(simulation, &rearranged)
