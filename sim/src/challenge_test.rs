@@ -232,7 +232,7 @@ fn check_upgrades(upgraded: &[u16], run: &Simulation) -> Check {
         false => Check::new(
             false,
             format!(
-                "Not upgraded yet: {}. Keep each one off for a second, and restart it.",
+                "Still to upgrade: {}. Keep each one off for a second, and restart it.",
                 list(&left, "and")
             ),
         ),

@@ -11,7 +11,7 @@ test('the four phases have the same digests in Firefox', { tag: '@firefox' }, as
   page,
   baseURL,
 }) => {
-  const url = `${baseURL}?speed=100`;
+  const url = `${baseURL}?speed=100&still`;
   const there = await inFirefox(url, async (run) => {
     const phase = () => run('return document.body.dataset.phase');
     await expect.poll(() => run('return document.body.dataset.ready')).toBe('true');

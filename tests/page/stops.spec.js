@@ -122,7 +122,7 @@ const PICTURES = {
       ((await evidence(page).textContent()) ?? '').match(/\d+/g)?.map(Number) ?? [];
     expect(now).toBeGreaterThan(before * 1.6);
     expect(fast).toBeLessThan(slow * 0.8);
-    await expect(page.getByRole('button', { name: /no crash.*third/ })).toBeVisible();
+    await expect(page.getByRole('button', { name: /crash stops it.*third/ })).toBeVisible();
     // The two shards show the same throughput.
     const rates = await page.locator('.range text[text-anchor="end"]').allTextContents();
     expect(rates.reduce((sum, rate) => sum + Number.parseInt(rate, 10), 0)).toBe(now);

@@ -78,7 +78,7 @@ export class Tools {
     if (!button) return;
     // The toolbar would hide the new replica or the lost message, and on a phone the split too.
     if (
-      selection.kind === 'place' ||
+      (selection.kind === 'place' && !this.store.state.isDetailed) ||
       button.command.type === 'drop_message' ||
       (button.command.type === 'split' && this.scene.geometry?.isStacked)
     )

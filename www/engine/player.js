@@ -53,6 +53,8 @@ export class Player {
     this.speed = 0;
     /** The time that the run must not pass, because its sentence is still being read. */
     this.limitNs = Number.POSITIVE_INFINITY;
+    /** The headline before the last poll. */
+    this.polledHeadline = '';
     /** The sentence that the user wants to skip, and the time at which that ends anyway. */
     this.skip = { headline: '', untilNs: 0 };
     /** The last sentence for which the player has looked ahead, and until when that stays. */
@@ -104,6 +106,7 @@ export class Player {
     this.limitNs = limitNs;
     this.stopsAtEvents = stopsAtEvents;
     this.lastPollMs = performance.now();
+    if (stopsAtEvents) this.polledHeadline = this.#headline();
     if (this.isPlaying && !this.isTicking) {
       this.isTicking = true;
       setTimeout(() => this.#tick(), TICK_MS);
@@ -114,7 +117,7 @@ export class Player {
 
   skipSentence() {
     this.skip = {
-      headline: identityOf(this.run.captions().at(-1)),
+      headline: this.#headline(),
       untilNs: this.run.position.timeNs + SKIP_MAX_NS,
     };
   }
@@ -153,7 +156,7 @@ export class Player {
     this.lastSliceMs = now;
     let dueNs = timeNs + Math.min(CATCH_UP_MS * 1e6 * this.speed, this.owedNs + elapsedNs);
     dueNs = Math.min(dueNs, Math.max(timeNs, this.limitNs));
-    if (this.skip.untilNs > timeNs && this.skip.headline !== identityOf(run.captions().at(-1)))
+    if (this.skip.untilNs > timeNs && this.skip.headline !== this.#headline())
       this.skip.untilNs = 0;
     const skips = this.skip.untilNs > timeNs;
     if (skips) dueNs = this.skip.untilNs;
@@ -249,14 +252,20 @@ export class Player {
     this.isTicking = this.isPlaying && !this.run.isSeeking && isSeen;
     if (!this.isTicking) return;
     const isLate = this.laggingSinceMs > 0 && !this.#leavesTimeToPage();
-    // Only a poll continues after an event. Otherwise a late frame would skip captions.
-    const isAtEvent = () => this.stopsAtEvents && this.run.position.stop === 'event';
+    // Only a poll continues after an event or a new headline. Otherwise a late frame would skip captions.
+    const isAtEvent = () =>
+      this.stopsAtEvents &&
+      (this.run.position.stop === 'event' || this.#headline() !== this.polledHeadline);
     if (!isAtEvent() && (isLate || performance.now() - this.lastSliceMs > TICK_MS)) {
       this.guard(() => this.#advance());
       this.hasUnseenEvent = isAtEvent();
     }
     if (isLate) yieldToMessages().then(() => this.#tick());
     else setTimeout(() => this.#tick(), TICK_MS);
+  }
+
+  #headline() {
+    return identityOf(this.run.captions().at(-1));
   }
 
   #leavesTimeToPage() {

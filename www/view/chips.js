@@ -190,7 +190,7 @@ class Chip {
     const tags = tagsOf(replica, view, geometry, detail);
     const isUrgent = replica.role === 'candidate' || silenceOf(replica, view) !== '';
     const said = remark && (remark.isBad || !isUrgent) ? remark.words : null;
-    const tasks = detail === 'numbers' ? progress(replica, view) : (said ?? tasksOf(replica, view));
+    const news = detail === 'numbers' ? progress(replica, view) : (said ?? tasksOf(replica, view));
     const [x, end] = [disc.x + disc.r + (geometry.roomy ? 7 : 3), chipW - (geometry.roomy ? 6 : 2)];
     const hasLines = chipH >= (isStacked ? 32 : 30);
     const titleX = isStacked && hasLines ? 3 : x;
@@ -203,11 +203,11 @@ class Chip {
     const tagX = isStacked && hasLines ? x : titleX + widthOf(title, font.title, true) + 6;
     const hasTask = chipH >= (isStacked ? 43 : 30);
     // A tag that finds no room beside the role replaces the usual task, before it is abbreviated.
-    const isUsual = hasTask && !said && !isUrgent && detail !== 'numbers';
+    const isUsual = hasTask && !news;
     const beside =
       isStacked && hasLines && isNamed ? names : tags.slice(0, isUsual ? 1 : undefined);
     const tag = fitting(beside, end - tagX, font.small);
-    const below = isUsual && !tag ? [...tags, ...tasks] : tasks;
+    const below = news ?? [...(tag ? [] : tags), ...usualTasksOf(replica)];
     const task = hasTask ? fitting(below, end - titleX, font.small, remark?.isBad) : '';
     const titleY = isStacked && hasLines ? 29 : chipH / 2 + (task ? -2 : 4);
     /** @type {[text: string, x: number, y: number][]} */
@@ -333,13 +333,13 @@ function lagTexts({ shard, lastLog, catchUpPermille }, { replicas, shards }) {
 }
 
 /**
- * What a replica does, from the longest wording to the shortest.
+ * What a replica does, from the longest wording to the shortest; `null` if that is nothing unusual.
  * @param {Replica} replica
  * @param {View} view
- * @returns {string[]}
+ * @returns {string[] | null}
  */
 function tasksOf(replica, view) {
-  const { role, range } = replica;
+  const { role } = replica;
   const shard = shardOf(replica, view);
   if (!shard) return ['awaits the merge', 'awaits merge'];
   const silence = silenceOf(replica, view);
@@ -358,8 +358,13 @@ function tasksOf(replica, view) {
   if (role === 'leader' && shard.handover === 'frozen') return ['frozen for a merge', 'frozen'];
   if (role === 'leader' && shard.handover === 'transfer') return ['transfer under way', 'transfer'];
   if (role === 'leader' && shard.availability !== 'writable') return ['writes wait', 'waits'];
-  if (!hasKeys() || !range) return [role === 'leader' ? 'serves requests' : 'stores the log', ''];
-  return keyRange(...range);
+  return null;
+}
+
+/** @param {Replica} replica */
+function usualTasksOf({ role, range }) {
+  if (hasKeys() && range) return keyRange(...range);
+  return [role === 'leader' ? 'serves requests' : 'stores the log'];
 }
 
 /**

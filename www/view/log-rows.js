@@ -151,11 +151,12 @@ function drawQuorums(quorums, boxOf, row, geometry) {
     const [from = 0, to = 0] = [bands[0]?.x, Math.max(...bands.map(({ x, w }) => x + w))];
     return { ...quorum, name, text, bands, from, to, w: widthOf(text, font.small, true) + 12 };
   });
-  // The left label hangs from the left end of its band, and the right one from the right end.
+  // A single label hangs from the first voter that counts, and two from the outer ends of their bands.
   labelled.sort((a, b) => a.from + a.to - b.from - b.to);
   let free = left - 2;
   return labelled.map(({ name, text, bands, from, to, w, counted, needed }, i) => {
-    const stem = i === 0 ? from : to;
+    const nearest = quorums.length === 1 && size.order.find((it) => counted.includes(it));
+    const stem = nearest ? boxOf(nearest).x - 1.5 : i === 0 ? from : to;
     const end = width - 1 - (labelled[i + 1]?.w ?? -4) - 4;
     const x = Math.max(free, Math.min(i === 0 ? stem : stem - w, end - w));
     free = x + w + 4;

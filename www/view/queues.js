@@ -45,7 +45,7 @@ export class Queues {
     const clients = geometry.hasQueues ? view.clients : [];
     const before = this.places;
     this.places = new Map();
-    const isBusy = clients.some(({ pending }) => pending);
+    const isBusy = view.shards.some(({ opsPerSecond }) => opsPerSecond > 0);
     // Between two attempts or two requests, a client stays where it was.
     const nodeOf = (/** @type {Client} */ { id, target, pending, ok }) =>
       target ??

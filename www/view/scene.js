@@ -425,8 +425,8 @@ function logOf(focus, { commentary, isDetailed }, view) {
   if (shards.length > SHARDS_WITH_LOG_MAX || sleepingRanges.length > 0) return null;
   if (commentary)
     return shards.some(({ id }) => id === focus?.log?.shard) ? (focus?.log ?? null) : null;
-  const matters = !hasKeys() || incidents.some(({ endedNs }) => endedNs === null);
-  return shards.length === 1 && matters && !isDetailed ? endOfLog(view) : null;
+  const hasFault = !isDetailed && incidents.some(({ endedNs }) => endedNs === null);
+  return shards.length === 1 && (hasFault || !hasKeys()) ? endOfLog(view) : null;
 }
 
 /**

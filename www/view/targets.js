@@ -103,15 +103,11 @@ function drawPlace({ id, name }, node, box, { selection }) {
  */
 function drawOffer({ id, name }, node, { x, y, w, h }, { font }) {
   const fit = (/** @type {string[]} */ ...wordings) => fitting(wordings, w - 2, font.small);
-  const warning = fit(
-    'Two replicas survive no crash.',
-    'Two survive no crash.',
-    ...(h < 38 ? ['No crash allowed.', 'No spare.'] : []),
-  );
-  const lines = [
-    ...(warning ? [warning] : [fit('Two survive', '2 survive'), 'no crash.']),
-    fit('+ Add a third', '+ third'),
-  ];
+  const warning =
+    h < 38
+      ? [fit('One crash stops it.')]
+      : [fit('With two replicas,', 'One crash'), fit('one crash stops it.', 'stops it.')];
+  const lines = [...warning, fit('+ Add a third', '+ third')];
   const top = y + h / 2 + 4 - (lines.length - 1) * (font.small / 2 + 0.5);
   return svg`<g class="offer ${hue(id)}" role="button" tabindex="-1" data-target=${node} aria-label="${lines.join(' ')} replica of ${name} on ${nodeName(node)}">
     <rect rx="8" x=${x} y=${y} width=${w} height=${h}></rect>
