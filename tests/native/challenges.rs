@@ -146,7 +146,7 @@ fn an_upgrade_fails_at_a_leader_and_at_one_of_two_replicas() {
     failure(
         3,
         "crash n2; restart n2; wait 1 s; crash n3; wait 1 s; restart n3",
-        "n1, n2, n4 and n5 must still",
+        "Still to upgrade: n1, n2, n4 and n5.",
     );
     failure(3, "load off", "The clients were stopped");
 }

@@ -1194,7 +1194,7 @@ export type Quorum = {
   counted: Array<number>,
   /** The size of their majority. */
   needed: number,
-  /** What the counted voters have done, such as `have stored it`. */
+  /** What the counted voters have done, such as `have it on disk`. */
   claim: string, };
 
 export type RangeComparison = {
