@@ -53,7 +53,7 @@ export class Player {
     this.speed = 0;
     /** The time that the run must not pass, because its sentence is still being read. */
     this.limitNs = Number.POSITIVE_INFINITY;
-    /** The headline before the last poll. */
+    /** The headline for which the page has chosen the speed. */
     this.polledHeadline = '';
     /** The sentence that the user wants to skip, and the time at which that ends anyway. */
     this.skip = { headline: '', untilNs: 0 };
@@ -106,7 +106,7 @@ export class Player {
     this.limitNs = limitNs;
     this.stopsAtEvents = stopsAtEvents;
     this.lastPollMs = performance.now();
-    if (stopsAtEvents) this.polledHeadline = this.#headline();
+    if (stopsAtEvents && !this.hasUnseenEvent) this.polledHeadline = this.#headline();
     if (this.isPlaying && !this.isTicking) {
       this.isTicking = true;
       setTimeout(() => this.#tick(), TICK_MS);
