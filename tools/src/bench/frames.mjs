@@ -49,6 +49,14 @@ async function withPage(query, act) {
   return outcome;
 }
 
+/**
+ * The page opens in slow motion, so its button pauses first.
+ * @param {import("@playwright/test").Page} tab
+ */
+async function play(tab) {
+  for (const name of ["Pause", "Play"]) await tab.getByRole("button", { name }).click();
+}
+
 /** The time from entering the address until the hot shard is visible. */
 const measureReady = () =>
   withPage("", async (tab) => {
@@ -62,7 +70,7 @@ const measureReady = () =>
 const measureFrames = (query) =>
   withPage(query, async (tab) => {
     await tab.locator("body[data-ready]").waitFor();
-    await tab.getByRole("button", { name: "Play" }).click();
+    await play(tab);
     const stats = await tab.waitForFunction((frames) => {
       const stats = Reflect.get(globalThis, "shardscopeFrameStats")();
       return stats.frames >= frames && stats.p95;
@@ -74,7 +82,7 @@ const measureFrames = (query) =>
 const measureClicks = () =>
   withPage("?speed=100&shards=64", async (tab) => {
     await tab.locator('[data-pick="node:1"]').click();
-    await tab.getByRole("button", { name: "Play" }).click();
+    await play(tab);
     await tab.locator("#playback", { hasText: "times faster" }).waitFor();
     return tab.evaluate(async (clicks) => {
       const header = document.querySelectorAll("#placement thead th")[1];

@@ -8,7 +8,7 @@ import { chromium } from "@playwright/test";
 const [page = ""] = process.argv.slice(2);
 
 const browser = await chromium.launch({ executablePath: process.env.SHARDSCOPE_CHROMIUM });
-const tab = await browser.newPage({ viewport: { width: 1440, height: 900 } });
+const tab = await browser.newPage({ viewport: { width: 1440, height: 900 }, reducedMotion: "reduce" });
 await tab.goto(`${pathToFileURL(page).href}?speed=100`);
 await tab.locator("body[data-ready]").waitFor();
 await tab.getByRole("button", { name: "Crash n1" }).click();

@@ -19,7 +19,7 @@ const FILLING_MS = 20_000;
 
 /** @param {number} speed */
 async function openAndPlay(speed) {
-  const tab = await browser.newPage({ viewport: { width: 1440, height: 900 } });
+  const tab = await browser.newPage({ viewport: { width: 1440, height: 900 }, reducedMotion: "reduce" });
   await tab.goto(`${pathToFileURL(page).href}?speed=${speed}`);
   await tab.locator("body[data-ready]").waitFor();
   for (let phase = 2; phase <= 4; phase += 1) {

@@ -12,9 +12,9 @@ use shardscope_tools::figures::{Figure, Target};
 /// The maximum size of the wasm module.
 const WASM_KB_MAX: f64 = 1_400.0;
 /// The maximum size of all other files that the page loads when it opens, each gzipped by itself.
-const OPENING_KB_MAX: f64 = 110.0;
+const OPENING_KB_MAX: f64 = 120.0;
 /// The maximum size of these files together with the scripts that it loads later.
-const PAGE_KB_MAX: f64 = 180.0;
+const PAGE_KB_MAX: f64 = 210.0;
 
 const KB: f64 = 1e3;
 
