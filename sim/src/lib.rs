@@ -45,6 +45,7 @@
 // The modules, from the outside in. No module imports one above it.
 //
 // challenge_test measures a reader's cluster against the requirements of a challenge
+// lesson_endings plays both runs of a lesson
 // engine         sessions, runs, recordings, replays and scripts: those of the engine, for this cluster
 // simulation     the façade: submit, step, advance, view, digest, recording
 // scenario       carries out the four phases and the built-in scenarios
@@ -63,6 +64,7 @@ mod checker;
 mod cluster;
 mod deprecated;
 mod engine;
+mod lesson_endings;
 mod medium;
 mod narrator;
 mod observer;
@@ -145,7 +147,7 @@ pub use self::{
     },
     report::{Prevention, ReplayFindings, Report, ReportSection, ReportView},
     run::{BRANCHES_MAX, Branch, BranchTree, RecordedCommand, StartedScript},
-    scenario::{CHALLENGES, Challenge, HotKeys, LESSONS, Lesson, Load},
+    scenario::{CHALLENGES, Challenge, CourseUnit, HotKeys, LESSONS, Lesson, Load},
     script::{
         CommandReference, EventMatcher, MessageMatcher, NodeBinding, RoleSelector, ScriptStep,
     },

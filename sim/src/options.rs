@@ -3,11 +3,14 @@
 //! Every recording stores them. `Simulation::new` validates them once; all other code gets valid
 //! values.
 
+mod extra;
+
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
 use crate::error::Error;
+pub(crate) use extra::ExtraOptions;
 use shardscope_core::client::LoadOptions;
 use shardscope_core::id::{ClientId, NodeId};
 use shardscope_core::key::{Key, KeyRange};
@@ -25,7 +28,7 @@ use shardscope_core::wire::{LinkOptions, Locations};
 /// To change some of them, write `Options { nodes: 3, ..Options::seeded(7) }`. A script sets them by the same names, as
 /// in `option nodes = 3`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(default, deny_unknown_fields)]
+#[serde(remote = "Self", default, deny_unknown_fields)]
 pub struct Options {
     /// The seed of all random choices.
     pub seed: u64,
@@ -117,7 +120,8 @@ pub struct Options {
     pub clock_offset_ns: u64,
     /// The order of tasks that are ready at the same instant.
     pub wake_order: WakeOrder,
-    /// The name of a built-in scenario; empty for the four phases.
+    /// The name of a built-in scenario; empty for the four phases. If a script sets an option that has no field here,
+    /// such as `entries_per_append`, that follows the name.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub scenario: String,
     /// The planted bug to switch on. Every build contains the lessons' bugs. The other bugs test the
@@ -283,8 +287,11 @@ impl Options {
             pre_vote: self.pre_vote,
             snapshot_every: self.snapshot_every,
             log_kept: self.log_kept,
-            // Each client has at most one write in progress.
-            writes_max: Self::CLIENTS_MAX.into(),
+            writes_max: match self.extra().entries_per_append {
+                // Each client has at most one write in progress.
+                0 => Self::CLIENTS_MAX.into(),
+                entries => entries,
+            },
             leader_restore: false,
         }
     }
@@ -419,6 +426,9 @@ impl Options {
                 "snapshot_every must be at least 1, and it and log_kept at most {}",
                 Self::ENTRIES_MAX
             ));
+        }
+        if self.extra().entries_per_append > Self::ENTRIES_MAX {
+            return bad(format!("entries_per_append must be at most {}", Self::ENTRIES_MAX));
         }
         self.validate_load()
     }

@@ -4,6 +4,7 @@
 
 mod operations;
 mod simulated_cluster;
+mod time_out;
 mod usage;
 
 use std::time::Duration;
@@ -317,7 +318,15 @@ impl Simulation {
         let mut narration = self.phases.view(&self.cluster, &self.observer, self.narrator.story());
         let Narration { phase, scenario, captions } = &mut narration;
         add_own_captions(phase, scenario, captions, self.log.commands());
-        self.observer.view(&self.cluster, narration, self.phases.awaited_node(), self.steps(), logs)
+        let mut view = self.observer.view(
+            &self.cluster,
+            narration,
+            self.phases.awaited_node(),
+            self.steps(),
+            logs,
+        );
+        self.narrator.remove_refused_votes(&mut view);
+        view
     }
 
     /// What the page's scene draws besides the view.
@@ -346,6 +355,11 @@ impl Simulation {
     #[doc(hidden)]
     pub fn recent_keys(&self) -> Vec<Key> {
         self.observer.history.load.keys(self.time()).collect()
+    }
+
+    /// What became of the last request that a command gave to the client, in a few words.
+    pub(crate) fn last_result(&self) -> String {
+        self.narrator.last_request().map(|it| it.result()).unwrap_or_default()
     }
 
     /// Whether placement has finished all changes.
@@ -377,9 +391,15 @@ impl Simulation {
     ) -> (View, Commentary) {
         let (Self { cluster, narrator, phases, log, .. }, view) =
             (session.run().simulation(), session.view(logs));
-        let challenge = Challenge::named(&cluster.options.scenario);
+        let challenge = Challenge::named(cluster.options.scenario_name());
+        let is_lesson = phases.scenario.is_some() && Lesson::applies_to(&cluster.options);
         let context = Context {
-            authored_until: Time::from_nanos(session.authored_until_ns()),
+            // A lesson knows by itself when the run has left it, even in a recording.
+            authored_until: Time::from_nanos(if is_lesson {
+                0
+            } else {
+                session.authored_until_ns()
+            }),
             phase: phases.state(session.run().script_awaits_phase()),
             goal: challenge.map(|it| it.goal(log.commands())),
             reading,

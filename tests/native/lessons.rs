@@ -5,9 +5,9 @@ use std::fmt::Write as _;
 use shardscope_engine::cluster::SimulatedCluster as _;
 use shardscope_sim::view::RoleView;
 use shardscope_sim::{
-    Answer, Change, Command, Event, EventKind, Export, LESSONS, Lesson, Operation, Options, Plant,
-    ReplayFindings, Report, Scenario, ScriptFile, SeekTarget, Session, Simulation, StopConditions,
-    StopReason,
+    Answer, CHALLENGES, Challenge, Change, Command, CourseUnit, Event, EventKind, Export, LESSONS,
+    Lesson, Operation, Options, Plant, ReplayFindings, Report, Scenario, ScriptFile, SeekTarget,
+    Session, Simulation, StopConditions, StopReason,
 };
 
 use crate::golden::compare_with_golden;
@@ -29,10 +29,14 @@ enum Harm {
 const HARMS: &[(&str, Harm)] = &[
     ("why-majority", Harm::OldValue),
     ("why-flush", Harm::OldValue),
-    ("why-read", Harm::OldValue),
     ("why-serial", Harm::OldValue),
-    ("why-three", Harm::NoAnswer),
+    ("why-random", Harm::NoAnswer),
+    ("why-vote", Harm::OldValue),
     ("why-pre-vote", Harm::SlowWrite),
+    ("why-read", Harm::OldValue),
+    ("why-log-check", Harm::OldValue),
+    ("why-old-term", Harm::OldValue),
+    ("why-three", Harm::NoAnswer),
     ("why-joint", Harm::OldValue),
     ("why-route", Harm::NoValue),
     ("why-epoch", Harm::OldValue),
@@ -153,7 +157,9 @@ fn the_facts_at_each_stop_are_the_same_on_every_seed_and_up_to_date() {
                 writeln!(text, "  {sentence}\n      {facts}").expect("text");
                 assert!(sentence.chars().count() <= 75, "the page has three lines: {sentence}");
             }
-            assert!(stops.len() <= 8 || lesson.rule.is_none(), "{name}");
+            // Figure 8 has three elections.
+            let stops_max = if lesson.name == "why-old-term" { 10 } else { 8 };
+            assert!(stops.len() <= stops_max || lesson.rule.is_none(), "{name}");
             assert!(stops[stops.len() - 1].1.starts_with("ending"), "{name}");
             for seed in SEEDS {
                 let other = stops_of(name, seed);
@@ -165,6 +171,100 @@ fn the_facts_at_each_stop_are_the_same_on_every_seed_and_up_to_date() {
         }
     }
     compare_with_golden("lessons.txt", &text);
+}
+
+/// The answer that is right with the rule, and the one without it.
+const RIGHT_ANSWERS: &[(&str, &[&str])] = &[
+    ("one-write", &["10, from another node"]),
+    ("why-majority", &["20", "10: the 20 is lost"]),
+    ("why-flush", &["20", "10"]),
+    ("why-serial", &["20: the last request wins", "10: the last entry wins"]),
+    ("why-random", &["Yes, one follower is elected", "No, neither follower wins"]),
+    ("why-vote", &["Only n1", "Both n1 and n3"]),
+    ("why-pre-vote", &["It is done at once", "It waits for an election"]),
+    ("why-read", &["20, from the new leader", "10, from n1"]),
+    ("why-log-check", &["n2, because it has the 20", "n3, because it asks first"]),
+    ("why-old-term", &["n5 can win, and overwrite it", "10"]),
+    ("why-three", &["Yes, at once", "No, it keeps waiting"]),
+    ("why-joint", &["One side", "Both sides"]),
+    ("why-route", &["10", "Nothing: the key looks empty"]),
+    ("why-epoch", &["20", "10"]),
+    ("why-atomic-split", &["10", "It gets no answer"]),
+];
+
+#[test]
+fn each_run_asks_once_and_bears_out_one_answer() {
+    assert!(LESSONS.iter().map(|it| it.view().name).eq(RIGHT_ANSWERS.iter().map(|it| it.0)));
+    for (lesson, answers) in RIGHT_ANSWERS {
+        for (name, right) in [lesson.to_string(), format!("{lesson}-off")].iter().zip(*answers) {
+            for seed in SEEDS {
+                let commentary = Simulation::commentary(&play_lesson(name, seed));
+                let prediction = commentary.prediction.expect(name);
+                let results = prediction.answers.iter().zip(&prediction.results);
+                let borne_out: Vec<_> = results.filter(|it| it.1.0).map(|it| it.0).collect();
+                assert_eq!(borne_out, [right], "{name}, seed {seed}");
+                assert!(
+                    prediction.results.iter().all(|it| !it.1.is_empty()),
+                    "{name}, seed {seed}"
+                );
+
+                let asks: Vec<_> = commentary.steps.iter().filter(|it| it.awaits_reader).collect();
+                assert_eq!(asks.len(), 1, "{name}");
+                let mut session = Session::new(&options(name, seed)).expect(name);
+                let at = SeekTarget::Time(asks[0].holds_ns.expect("known") + 1);
+                session.advance(at, StopConditions::default(), || true).expect("accepted");
+                let open = Simulation::commentary(&session).prediction.expect(name);
+                assert_eq!(open.results, [], "{name}, seed {seed}: the answer is not known yet");
+            }
+        }
+    }
+}
+
+#[test]
+fn the_endings_side_by_side_are_those_of_the_two_runs() {
+    for (name, _) in HARMS {
+        let runs = [name.to_string(), format!("{name}-off")];
+        let endings = Lesson::endings(&options(name, 3)).expect(name);
+        assert_eq!(Lesson::endings(&options(&runs[1], 3)).expect(name), endings);
+        assert_ne!(endings[0], endings[1]);
+        for (run, ending) in runs.iter().zip(endings) {
+            let client = Simulation::commentary(&play_lesson(run, 3)).client.expect(name);
+            let last = client.requests.last().expect(name);
+            assert!(ending.contains(&last.result), "{run}: {ending}, {last:?}");
+        }
+    }
+}
+
+#[test]
+fn the_course_has_every_lesson_and_challenge_and_each_lesson_leads_on() {
+    let course: Vec<_> = CourseUnit::all().map(|it| it.name).collect();
+    let lessons = LESSONS.iter().map(Lesson::view);
+    let others = lessons.clone().map(|it| it.name).chain(CHALLENGES.iter().map(Challenge::name));
+    assert!(course.iter().copied().filter(|it| !it.is_empty()).eq(others));
+    for lesson in lessons {
+        assert!(
+            course
+                .windows(2)
+                .any(|it| (it[0], Some(it[1])) == (lesson.name, lesson.next.map(|it| it.0)))
+        );
+    }
+}
+
+/// The stage reads a follower's timeout from a copy of OpenRaft's random stream.
+#[test]
+fn the_timer_that_runs_out_first_on_the_stage_is_the_one_that_fires() {
+    for seed in SEEDS {
+        let steps = Simulation::commentary(&play_lesson("why-random", seed)).steps;
+        let campaign = steps.iter().find(|it| it.caption.id == "campaign").expect("an election");
+        let mut session = Session::new(&options("why-random", seed)).expect("valid");
+        let at = SeekTarget::Time(campaign.caption.told_ns.expect("known") - 10_000_000);
+        session.advance(at, StopConditions::default(), || true).expect("accepted");
+        let replicas = session.view(false).replicas;
+        let timers = replicas.iter().filter_map(|it| Some((it.election_left_permille?, it.node)));
+        let (left, node) = timers.min().expect("followers");
+        assert!((1..10).contains(&left), "seed {seed}: {left}");
+        assert!(campaign.caption.say.starts_with(&format!("n{node}")), "seed {seed}");
+    }
 }
 
 #[test]

@@ -78,6 +78,7 @@ cases! {
     FollowerReadsTooEarly, "operations", ["S16"];
     ScanMissesBorder, "operations", ["S3"];
     WriteAnsweredBeforeCommit, "operations", ["S16"];
+    OldEntryCounted, "figure-8", ["S16"];
     DoneWriteProposedAnew, "slow-disks", ["T1"];
     SleeperNeverWakes, "sleeping-leader-crashes", ["T2"];
     GrantForgottenInSleep, "sleeping-leader-is-isolated", ["S6"];

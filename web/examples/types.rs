@@ -34,6 +34,14 @@ fn main() -> io::Result<()> {
     let config = || Config::new().with_large_int("number");
     let mut declarations = Declarations { config: config(), types: BTreeMap::new() };
     let engine = Engine::declaration(&config(), &mut declarations);
+    // The constants among the commands are no variants, and have no fields.
+    let commands = declarations.types.get_mut("Command").expect("the engine takes commands");
+    for name in shardscope_sim::Command::NAMES {
+        let tag = format!("\"type\": \"{name}\"");
+        if !commands.contains(&tag) {
+            commands.insert_str(commands.len() - 1, &format!(" | {{ {tag} }}"));
+        }
+    }
     let mut text = String::from(
         "// What passes between the page and the engine. Generated from the Rust types by web/examples/types.rs; do not edit.\n\
          // To update it: cargo xtask renew\n",

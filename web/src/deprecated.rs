@@ -49,7 +49,7 @@ impl Engine {
     #[deprecated(note = "replaced by `hasPhases`")]
     pub fn has_phases(&self) -> bool {
         let options = self.simulation().options();
-        options.scenario.is_empty() && options.supports_phases()
+        options.scenario_name().is_empty() && options.supports_phases()
     }
     #[deprecated(note = "replaced by `branchWithoutRest`")]
     pub fn leave_out(&mut self) -> Result<(), JsError> {

@@ -11,10 +11,10 @@ use shardscope_sim::view::{
     View,
 };
 use shardscope_sim::{
-    CHALLENGES, Challenge, ChallengeView, Check, CommandReference, Commentary, Key, LESSONS,
-    Lesson, LessonView, Load, OPENRAFT_VERSION, Options, Question, Reading, Recording, ReplayPlan,
-    SCENARIOS, SOURCE_DIGEST, Scenario, SceneDetails, Script, ScriptFile, SeekPlan, Session,
-    Simulation, TestAssertions, Timeline, VERSION,
+    CHALLENGES, Challenge, ChallengeView, Check, CommandReference, Commentary, CourseUnit, Key,
+    LESSONS, Lesson, LessonView, Load, OPENRAFT_VERSION, Options, Question, Reading, Recording,
+    ReplayPlan, SCENARIOS, SOURCE_DIGEST, Scenario, SceneDetails, Script, ScriptFile, SeekPlan,
+    Session, ShardId, Simulation, TestAssertions, Timeline, VERSION,
 };
 use wasm_bindgen::prelude::*;
 use web_sys::WorkerGlobalScope;
@@ -102,7 +102,7 @@ impl Host for Engine {
     }
 
     fn options_without_scenario(&self) -> Options {
-        Options { scenario: String::new(), ..self.simulation().options().clone() }
+        self.simulation().options().clone().with_scenario("")
     }
 }
 
@@ -113,12 +113,12 @@ shardscope_engine::declare_calls! {
         /// Whether the run has the four phases: scenarios and runs with many shards have none.
         fn hasPhases(&mut self) -> bool {
             let options = self.simulation().options();
-            options.scenario.is_empty() && options.supports_phases()
+            options.scenario_name().is_empty() && options.supports_phases()
         }
 
         /// The script that leads to the first view of a challenge; `null` for other runs.
         fn challengeOpening(&mut self) -> Option<String> {
-            Challenge::named(&self.simulation().options().scenario).map(Challenge::opening)
+            Challenge::named(self.simulation().options().scenario_name()).map(Challenge::opening)
         }
 
         /// Replaces the run by the four phases under another load, with the same seed.
@@ -138,10 +138,20 @@ shardscope_engine::declare_calls! {
 
         /// Runs one check of the run's challenge; `null` after the last one. The caller restores the memory afterwards.
         fn checkChallenge(&mut self, index: usize) -> Option<Check> {
-            match Challenge::named(&self.simulation().options().scenario) {
+            match Challenge::named(self.simulation().options().scenario_name()) {
                 Some(challenge) => challenge.check(index, &mut self.0)?,
                 None => None,
             }
+        }
+
+        /// What the client gets in the run's lesson, with its rule and without it. The caller restores the memory afterwards.
+        fn lessonEndings(&mut self) -> Vec<String> {
+            Lesson::endings(self.simulation().options())?
+        }
+
+        /// How long a node of this shard must wait before it times out, so that no lease of a lost leader refuses it.
+        fn nsUntilElection(&mut self, shard: ShardId) -> u64 {
+            self.simulation().time_until_election(shard).as_nanos() as u64
         }
 
         /// The moment before the last manual command; `null` if there was none.
@@ -275,9 +285,14 @@ shardscope_engine::declare_calls! {
             Script::reference().to_vec()
         }
 
-        /// The lessons, in the order of a course.
+        /// The lessons, in the order of the course.
         fn lessons() -> Vec<LessonView> {
             LESSONS.iter().map(Lesson::view).collect()
+        }
+
+        /// The lessons, the four phases and the challenges, in the order of the course.
+        fn course() -> Vec<CourseUnit> {
+            CourseUnit::all().collect()
         }
 
         /// The challenges, in their order.

@@ -69,6 +69,10 @@ export declare class Engine {
   recentKeys(): Array<Key>;
   /** Runs one check of the run's challenge; `null` after the last one. The caller restores the memory afterwards. */
   checkChallenge(index: number): Check | null;
+  /** What the client gets in the run's lesson, with its rule and without it. The caller restores the memory afterwards. */
+  lessonEndings(): Array<string>;
+  /** How long a node of this shard must wait before it times out, so that no lease of a lost leader refuses it. */
+  nsUntilElection(shard: ShardId): number;
   /** The moment before the last manual command; `null` if there was none. */
   beforeLastCommand(): SeekTarget | null;
   /** Plans a seek to a moment of a branch: the keyframe to restore first, if any, and the text for `resume`. */
@@ -149,8 +153,10 @@ export declare class Engine {
   commands(): Array<string>;
   /** An example of every command, by topic. */
   commandReference(): Array<CommandReference>;
-  /** The lessons, in the order of a course. */
+  /** The lessons, in the order of the course. */
   lessons(): Array<Lesson>;
+  /** The lessons, the four phases and the challenges, in the order of the course. */
+  course(): Array<CourseUnit>;
   /** The challenges, in their order. */
   challenges(): Array<Challenge>;
   /** The other built-in scenarios. */
@@ -314,6 +320,8 @@ export type ClientHistory = {
   requests: Array<RequestLine>,
   /** Its routes, once a shard was split. */
   routes: Array<string>,
+  /** Which nodes it reaches, unless that is all of them. */
+  reach: Array<string>,
   /** The key and the value that the page offers for a request by hand. */
   nextWrite: [number, number], };
 
@@ -458,7 +466,7 @@ export type Command = { "type": "next_phase" } | { "type": "phase",
   /** Which node. */
   node: NodeId, } | { "type": "undrain",
   /** Which node. */
-  node: NodeId, };
+  node: NodeId, } | { "type": "hold_timers" } | { "type": "release_timers" };
 
 export type CommandReference = {
   /** What it is about. */
@@ -487,6 +495,12 @@ export type Commentary = {
   followsLesson: boolean,
   /** The label of the rule that is switched off, by a lesson or by a script. */
   ruleOff: string | null,
+  /** The question of that lesson, while the run follows it. */
+  prediction: Prediction | null,
+  /** Whether the page offers what a teacher needs: requests, walls and timers. */
+  hasClassroomTools: boolean,
+  /** Whether the election timers are held. */
+  holdsTimers: boolean,
   /** The requests of a lesson or of commands, unless the run has a load. */
   client: ClientHistory | null,
   /** The challenge that the run belongs to. */
@@ -529,6 +543,14 @@ export type Countermeasure = {
   change: string,
   /** The drawback of the change, in words. */
   cost: string, };
+
+export type CourseUnit = {
+  /** The title of its chapter. */
+  chapter: string,
+  /** Its name in links; empty for the four phases. */
+  name: string,
+  /** Its question or its task. */
+  title: string, };
 
 export type DecisionPoint = {
   /** The moment from which on random choices differ; `None` if they differ from the start. */
@@ -763,7 +785,7 @@ export type Lesson = {
   about: string,
   /** The introduction has no rule. */
   rule: Rule | null,
-  /** The name and the question of the next lesson. */
+  /** The name and the title of what follows in the course. The four phases have an empty name. */
   next: [string, string] | null, };
 
 export type Link = {
@@ -1169,6 +1191,16 @@ export type Position = {
   /** Sequence number of the last event. */
   event: number, };
 
+export type Prediction = {
+  /** The id of the sentence at which it is asked. */
+  askedAt: string,
+  /** Its words. */
+  question: string,
+  /** The answers to choose from. */
+  answers: Array<string>,
+  /** For each answer, whether it was right, and why. Empty until the run has decided. */
+  results: Array<[boolean, string]>, };
+
 export type Prevention = {
   /** The change. */
   measure: Countermeasure,
@@ -1195,7 +1227,9 @@ export type Quorum = {
   /** The size of their majority. */
   needed: number,
   /** What the counted voters have done, such as `have it on disk`. */
-  claim: string, };
+  claim: string,
+  /** Whether a majority does not commit the entry, because it is from an older term than the leader. */
+  isOfOldTerm: boolean, };
 
 export type RangeComparison = {
   /** First key. */
@@ -1217,7 +1251,9 @@ export type Remark = {
   /** The fact. */
   words: Array<string>,
   /** Whether something is broken. */
-  isBad: boolean, };
+  isBad: boolean,
+  /** Whether it matters more than a timer that runs out. */
+  isUrgent: boolean, };
 
 export type ReplayComparison = {
   /** The replays without the change. */
@@ -1678,6 +1714,8 @@ export type StepCaption = {
   nodes: Array<number>,
   /** When its picture is clearest, such as while its message travels; `None` until that is known. */
   holdsNs: number | null,
+  /** Whether playback stops at that moment, because the reader may want to answer or to act. */
+  awaitsReader: boolean,
   /** What the stage shows of its subject now. Only the headline has this, and the other steps of its instant. */
   focus: Focus | null,
   /** The name and the question of the lesson that explains it. */
@@ -1733,7 +1771,7 @@ export type Timeline = {
   /** The changes in the availability of keys. */
   changes: Array<AvailabilityChange>, };
 
-export type Topic = "" | "add-learner" | "answer" | "applied" | "apply-split" | "balancing" | "benefit" | "campaign" | "caught-up" | "child-leads" | "clocks" | "commit" | "compacted" | "confirming" | "copied" | "crash" | "destroy" | "diverged" | "drain" | "dropped" | "ending" | "goal" | "half-lost" | "healed" | "hot" | "is-hot" | "isolated" | "joint" | "late" | "leader" | "leads" | "learner-given-up" | "leave-joint" | "lesson" | "load" | "logged" | "majority" | "merge-absorb" | "merge-cancelled" | "merge-confirm" | "merge-decide" | "merge-freeze" | "merge-propose" | "merge-start" | "merged" | "move-requested" | "moved" | "not-carried-out" | "not-resent" | "not-won" | "overwritten" | "own-learners" | "own-split" | "pre-vote" | "promote" | "propose-split" | "refused" | "remove" | "replacing" | "request" | "resent" | "restart" | "room" | "script-waits" | "silence" | "slept" | "snapshot" | "split" | "split-lost" | "split-requested" | "stale-read" | "stale-route" | "start" | "stuck" | "transfer" | "transfer-failed" | "transfer-requested" | "two-shards" | "verdict" | "vote" | "woke" | "won" | "won-back" | "written";
+export type Topic = "" | "add-learner" | "answer" | "applied" | "apply-split" | "balancing" | "benefit" | "campaign" | "caught-up" | "child-leads" | "clocks" | "commit" | "compacted" | "confirming" | "copied" | "crash" | "deposed" | "destroy" | "diverged" | "drain" | "dropped" | "ending" | "first-commit" | "goal" | "half-lost" | "healed" | "held" | "hot" | "is-hot" | "isolated" | "joint" | "late" | "leader" | "leads" | "learner-given-up" | "leave-joint" | "lesson" | "load" | "logged" | "majority" | "merge-absorb" | "merge-cancelled" | "merge-confirm" | "merged" | "merge-decide" | "merge-freeze" | "merge-propose" | "merge-start" | "minority" | "moved" | "move-requested" | "not-carried-out" | "not-resent" | "not-won" | "old-entry" | "overwritten" | "own-learners" | "own-split" | "pre-vote" | "promote" | "propose-split" | "refused" | "remove" | "repaired" | "replacing" | "request" | "resent" | "restart" | "room" | "script-waits" | "separated" | "silence" | "slept" | "snapshot" | "split" | "split-lost" | "split-requested" | "split-vote" | "stale-read" | "stale-route" | "start" | "stepped-down" | "stuck" | "timers" | "transfer" | "transfer-failed" | "transfer-requested" | "two-shards" | "verdict" | "vote" | "woke" | "won" | "won-back" | "written";
 
 export type Traffic = {
   /** The kind. */

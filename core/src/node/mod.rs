@@ -157,6 +157,7 @@ impl Node {
                 timeouts,
                 notify,
                 is_stopping: Cell::new(false),
+                holds_timers: Cell::new(false),
             };
             NodeState {
                 context: Rc::new(context),

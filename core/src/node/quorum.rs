@@ -25,11 +25,28 @@ impl Node {
             let elapsed = context.runtime.now().since(before);
             let pause = if elapsed > interval * 2 { elapsed } else { Duration::ZERO };
             self.depose_leaders_without_quorum(pause);
-            self.awake_replicas().iter().for_each(Replica::hand_over_if_slow);
-            self.hand_over_if_stalled();
             self.cancel_overdue_merges();
-            self.campaign_where_leaderless(interval);
+            if !self.holds_timers() {
+                self.awake_replicas().iter().for_each(Replica::hand_over_if_slow);
+                self.hand_over_if_stalled();
+                self.campaign_where_leaderless(interval);
+            }
         }
+    }
+
+    /// Holds the election timers of all replicas, including later ones, or releases them. Meanwhile, the node starts
+    /// no election and no transfer by itself.
+    #[doc(hidden)]
+    pub fn hold_timers(&self, hold: bool) {
+        self.0.context.holds_timers.set(hold);
+        self.replicas().iter().filter_map(Replica::raft).for_each(|raft| raft.hold_timer(hold));
+    }
+
+    /// Whether the election timers are held.
+    #[must_use]
+    #[doc(hidden)]
+    pub fn holds_timers(&self) -> bool {
+        self.0.context.holds_timers.get()
     }
 
     /// Restarts leaders without a quorum as followers, because OpenRaft has no way to step down. Followers
@@ -51,9 +68,12 @@ impl Node {
     ///
     /// By itself, OpenRaft would wait too long: a replica that knows of a longer log waits for twice the
     /// longest election timeout, so that the replica with that log campaigns first. But that replica may be
-    /// dead.
+    /// dead. Without pre-votes, these campaigns would depose healthy leaders, so OpenRaft's timer alone decides.
     fn campaign_where_leaderless(&self, interval: Duration) {
         let context = &self.0.context;
+        if context.raft.enable_pre_vote != Some(true) {
+            return;
+        }
         // The leader's lease, and the longest election timeout that the replica can have drawn.
         let patience = Duration::from_millis(2 * context.raft.election_timeout_max);
         let retry = Duration::from_millis(context.raft.election_timeout_min);

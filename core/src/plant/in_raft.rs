@@ -26,11 +26,6 @@ use crate::traffic::MessageKind;
 const LEASE_KEPT: Duration = Duration::from_secs(2);
 
 impl LogStore {
-    /// A vote for this replica in the term before.
-    pub(super) fn lower_term(&self, vote: Vote) -> Vote {
-        Vote::new(vote.leader_id.term.saturating_sub(1), self.replica)
-    }
-
     /// The entry before the last applied one, if it is still in the log.
     pub(super) fn entry_before(&self, applied: Option<LogId>) -> Option<LogId> {
         applied.map(|id| LogId { index: id.index - u64::from(id.index > self.purged()), ..id })
@@ -60,12 +55,6 @@ impl RaftHandle {
         if let Some(vote) = self.log().vote().filter(has_led) {
             drop(self.raft.vote(VoteRequest::new(vote, self.log().last_log_id())).await);
         }
-    }
-
-    /// Makes a candidate's log look at least as long as that of this replica.
-    pub(super) fn pretend_longer_log(&self, mut request: VoteRequest<C>) -> VoteRequest<C> {
-        request.last_log_id = request.last_log_id.max(self.log().last());
-        request
     }
 
     /// Grants every vote in the term that the replica is in.

@@ -159,6 +159,8 @@ plants! {
         "A scan skips the first key of each following shard.", ["S16"];
     WriteAnsweredBeforeCommit, "write-answered-before-commit",
         "A write is acknowledged before it is committed.", ["S16"];
+    OldEntryCounted, "old-entry-counted",
+        "A retried write is acknowledged once a majority has its entry of an older term.", ["S16"];
     DoneWriteProposedAnew, "done-write-proposed-anew",
         "A retried write is proposed again although it is done.", ["T1"];
 

@@ -66,8 +66,11 @@ impl Plant {
     pub const OF_LESSONS: &[Self] = &[
         Self::WriteAnsweredBeforeCommit,
         Self::AcknowledgedBeforeFlush,
-        Self::ReadWithoutReadIndex,
         Self::RetryAppliedAgain,
+        Self::VoteGoesBack,
+        Self::ReadWithoutReadIndex,
+        Self::VoteIgnoresLog,
+        Self::OldEntryCounted,
         Self::JointConfigurationSkipped,
         Self::EpochCheckedOnlyForWrites,
         Self::NoEpochCheckAtApply,

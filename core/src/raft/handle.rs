@@ -52,6 +52,14 @@ pub struct RaftHandle {
     storing_since: Rc<Cell<Option<LocalInstant>>>,
     /// When the replica last started to transfer its leadership.
     pub(super) transfer_started: Rc<Cell<Option<LocalInstant>>>,
+    timer: Rc<Cell<ElectionTimer>>,
+}
+
+/// The replica campaigns after a timeout only if its timer is on, and not held.
+#[derive(Clone, Copy, Default)]
+struct ElectionTimer {
+    is_on: bool,
+    is_held: bool,
 }
 
 /// What a replica needs to start its raft.
@@ -107,6 +115,7 @@ impl RaftHandle {
             role_since: Rc::default(),
             storing_since: Rc::default(),
             transfer_started: Rc::default(),
+            timer: Rc::default(),
         };
         // An uninitialized replica votes and follows, but never campaigns.
         handle.set_ticking(handle.machine.is_initialized());
@@ -127,7 +136,16 @@ impl RaftHandle {
 
     /// Sets whether the replica campaigns after an election timeout.
     pub fn set_elections(&self, on: bool) {
-        self.raft.runtime_config().elect(on);
+        self.set_timer(ElectionTimer { is_on: on, ..self.timer.get() });
+    }
+
+    pub(crate) fn hold_timer(&self, is_held: bool) {
+        self.set_timer(ElectionTimer { is_held, ..self.timer.get() });
+    }
+
+    fn set_timer(&self, timer: ElectionTimer) {
+        self.timer.set(timer);
+        self.raft.runtime_config().elect(timer.is_on && !timer.is_held);
     }
 
     /// Shard, node and id of the replica.
@@ -160,8 +178,9 @@ impl RaftHandle {
                 self.append(r).await.map_or_else(stopped, |result| RaftReply::Append(result.into()))
             }
             Rpc::Vote(r) => {
+                // OpenRaft compares the candidate's last entry, which the request names, with its own.
                 let r = r.for_voter(self.log.vote());
-                plant!(VoteIgnoresLog => let r = self.pretend_longer_log(r));
+                lesson_plant!(VoteIgnoresLog => let r = self.pretend_longer_log(r));
                 plant!(VoteGrantedTwice => return self.grant_second_vote(kind, r).await);
                 let answered = self.raft.vote(r).await;
                 answered.map_or_else(|_| stopped(), |response| RaftReply::Vote { kind, response })

@@ -144,7 +144,7 @@ impl<R: AsyncRuntime> RaftLogReader<Types<R>> for LogStore {
             committed: vote.committed && Some(vote) != self.unconfirmed,
             ..vote
         });
-        plant!(VoteGoesBack => let vote = vote.map(|vote| self.lower_term(vote)));
+        lesson_plant!(VoteGoesBack => let vote = vote.map(|vote| self.lower_term(vote)));
         Ok(vote)
     }
 }

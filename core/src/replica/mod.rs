@@ -67,6 +67,8 @@ pub(crate) struct NodeContext {
     pub(crate) notify: NotifyNode,
     /// Whether the node is about to stop, and must not get a leadership.
     pub(crate) is_stopping: Cell<bool>,
+    /// Whether no replica campaigns because of a timeout. A crash does not reset it.
+    pub(crate) holds_timers: Cell<bool>,
 }
 
 impl NodeContext {
@@ -212,6 +214,9 @@ impl Replica {
         let raft = RaftHandle::start_with(address, parts, log).await.unwrap_or_else(|fatal| {
             panic!("{address:?} cannot start from rows that this program wrote: {fatal}")
         });
+        if context.holds_timers.get() {
+            raft.hold_timer(true);
+        }
         let descriptor = raft.machine().descriptor();
         context.trace.record(EventKind::ReplicaStarted {
             node: address.node,

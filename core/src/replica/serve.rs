@@ -34,6 +34,9 @@ impl Replica {
             // This is a retry of a write that is already applied.
             return Ok((answer, self.proof(&raft, ProofKind::RetriedWrite)));
         }
+        lesson_plant!(OldEntryCounted if raft.counts_old_entry(&write, self.0.context.timeouts.serve).await => {
+            return Ok((WriteAnswer::Done, self.proof(&raft, ProofKind::RetriedWrite)));
+        });
         // While a disk or the apply loop is stuck, clients retry, and each attempt adds an entry.
         if raft.unfinished() >= UNAPPLIED_MAX {
             return Err(Reply::Busy);

@@ -11,8 +11,8 @@ use shardscope_sim::view::{
     Availability, CaptionView, LogEntryKind, ReplicaView, RoleView, ShardView, View,
 };
 use shardscope_sim::{
-    Answer, Change, Command, Endpoint, Event, EventKind, MessageKind, Operation, OperationOutcome,
-    SeekTarget, Session, Simulation, StopConditions, StopReason,
+    Answer, Change, Command, Endpoint, EntryKind, Event, EventKind, MessageKind, Operation,
+    OperationOutcome, SeekTarget, Session, Simulation, StopConditions, StopReason,
 };
 
 use super::SentenceCheck;
@@ -93,7 +93,7 @@ impl StepChecker {
             };
             self.check.compared += 1;
             let is_authored =
-                told.phase > 0 || !session.run().simulation().options().scenario.is_empty();
+                told.phase > 0 || !session.run().simulation().options().scenario_name().is_empty();
             if !is_drawn
                 || is_authored && !is_well_formed(&step.caption)
                 || !self.holds(&told, session)
@@ -219,6 +219,11 @@ impl Claim<'_> {
             "restart" => self.happens("node_started") && !ledger.leads(nodes[0], None),
             "isolated" => ledger.is_cut_off(nodes[0]) && !ledger.facts(nodes[0]).is_hidden,
             "healed" => self.happens("links_healed") && view.links.is_empty(),
+            "separated" => view.links.iter().any(|link| link.cut),
+            "timers" => {
+                let held = self.text.contains("held");
+                self.was_commanded(|it| it.name() == if held { "hold_timers" } else { "release_timers" })
+            }
             "clocks" => {
                 let lease_ns = i64::try_from(self.run.options().election_timeout_ms.1 * 1_000_000).ok();
                 view.nodes.iter().all(|it| (it.clock_offset_ns > lease_ns) == nodes.contains(&it.id))
@@ -313,6 +318,12 @@ impl Claim<'_> {
             "applied" => self.events_now().any(|event| {
                 matches!(event, EventKind::WriteApplied { node, client, .. } if (node.0, client.0) == (self.nodes[0], 1))
             }),
+            "minority" => {
+                let committed = self.replica(shard.id, shard.leader?)?.committed;
+                let voters = shard.voters.iter().filter_map(|node| self.replica(shard.id, *node));
+                let ahead = voters.filter(|r| r.last_log > committed).count() as u64;
+                self.numbers[0] <= ahead && 2 * self.numbers[0] <= shard.voters.len() as u64
+            }
             "confirming" => named()?.role == RoleView::Leader,
             _ => return None,
         };
@@ -338,7 +349,31 @@ impl Claim<'_> {
         };
         let is_writable = shard.availability == Availability::Writable;
         Some(match self.topic {
-            "silence" => {
+            "stepped-down" => self.happens("stepped_down") && !ledger.leads(nodes[0], None),
+            "deposed" => on(nodes[0]).is_some_and(|r| r.role != RoleView::Leader && r.term == self.numbers[0]),
+            "split-vote" => {
+                let has_lost = |r: &ReplicaView| {
+                    (r.role, r.term) == (RoleView::Candidate, self.numbers[0])
+                        && 2 * r.votes_granted.len() <= shard.voters.len()
+                };
+                nodes.len() > 1 && nodes.iter().all(|node| on(*node).is_some_and(has_lost))
+            }
+            "old-entry" => {
+                let [has, all, index] = self.numbers[..] else { return Some(false) };
+                let voters = || shard.voters.iter().filter_map(|node| on(*node));
+                let term = voters().map(|r| r.term).max()?;
+                let logs = self.view.logs.iter().flat_map(|log| &log.entries);
+                let old = logs.filter(|it| it.index == index && it.term < term && it.kind == LogEntryKind::Data);
+                all < 2 * has && has <= old.count() as u64 && voters().all(|r| r.committed < index)
+            }
+            "first-commit" => self.events_now().any(|event| {
+                matches!(*event, EventKind::Applied { node, kind: EntryKind::Blank, .. } if node.0 == nodes[0])
+            }),
+            "repaired" => {
+                let log = self.view.logs.iter().find(|log| (log.shard, log.node) == (shard.id, nodes[0]))?;
+                log.entries.iter().any(|it| it.index == self.numbers[0] && it.term != self.numbers[1])
+            }
+            "silence" | "held" => {
                 !is_writable && nodes.iter().all(is_silent) && 2 * nodes.len() > shard.voters.len()
             }
             "half-lost" => {
@@ -348,7 +383,29 @@ impl Claim<'_> {
             "pre-vote" => is_silent(&nodes[0]),
             "campaign" => on(nodes[0])
                 .is_some_and(|r| r.role == RoleView::Candidate && r.term == self.numbers[0]),
-            "vote" => on(nodes[1])?.votes_granted.contains(&nodes[0]) != text.contains("not"),
+            "vote" => {
+                let (voter, candidate) = (on(nodes[0])?, on(nodes[1])?);
+                let is_for = |other: &u16| {
+                    on(*other).is_none_or(|r| (r.role, r.term) != (RoleView::Candidate, voter.term) || r.votes_granted.contains(&voter.node))
+                };
+                let last = |node| {
+                    let log = self.view.logs.iter().find(|log| (log.shard, log.node) == (shard.id, node))?;
+                    log.entries.last().map(|it| (it.term, it.index))
+                };
+                let is_real = match text.split_once("because ").map(|it| it.1) {
+                    None => true,
+                    Some("it is the leader.") => voter.role == RoleView::Leader,
+                    Some("it still hears a leader.") => !is_silent(&voter.node),
+                    Some("it still waits for its last leader.") => voter.role == RoleView::Follower,
+                    Some("its own log is newer.") => last(voter.node) > last(candidate.node),
+                    Some("it has voted for itself.") => (voter.role, voter.term) == (RoleView::Candidate, candidate.term),
+                    Some("it is in a later term.") => voter.term > candidate.term,
+                    Some("the newest request has not reached it.") => voter.term < candidate.term,
+                    Some(why) if why.contains("adopted") => voter.term == candidate.term && on(*nodes.get(2)?).is_none_or(|r| r.term > voter.term || !r.votes_granted.contains(&voter.node)),
+                    Some(_) => voter.term == candidate.term && is_for(nodes.get(2)?),
+                };
+                is_real && candidate.votes_granted.contains(&voter.node) != text.contains("not")
+            }
             "not-won" | "transfer-failed" => shard.leader != Some(nodes[0]),
             "won" | "leads" | "leader" => shard.leader == Some(nodes[0]),
             "diverged" => {

@@ -34,6 +34,8 @@ impl Cluster {
             Command::Pause { node } => self.running_node(node).map(Node::pause),
             Command::Resume { node } => self.resume(node),
             Command::Elect { shard, node } => self.elect(shard, node),
+            Command::HOLD_TIMERS => self.hold_timers(true),
+            Command::RELEASE_TIMERS => self.hold_timers(false),
             Command::HoldApply { node, shard } => self.hold_apply(node, shard, true),
             Command::ReleaseApply { node, shard } => self.hold_apply(node, shard, false),
             Command::SlowDisk { node, flush_latency_ns } => self.slow_disk(node, flush_latency_ns),
@@ -155,6 +157,21 @@ impl Cluster {
     fn elect(&self, shard: ShardId, node: NodeId) -> Result<(), CommandError> {
         self.check_not_absorbed(shard)?;
         self.running_node(node)?.elect(shard).map_err(|why| refusal(why, shard, node))
+    }
+
+    pub(crate) fn holds_timers(&self) -> bool {
+        self.nodes.iter().any(Node::holds_timers)
+    }
+
+    fn hold_timers(&self, hold: bool) -> Result<(), CommandError> {
+        if self.holds_timers() == hold {
+            return not_now(format!(
+                "the timers are {} held",
+                if hold { "already" } else { "not" }
+            ));
+        }
+        self.nodes.iter().for_each(|node| node.hold_timers(hold));
+        Ok(())
     }
 
     fn hold_apply(&self, node: NodeId, shard: ShardId, hold: bool) -> Result<(), CommandError> {

@@ -24,7 +24,7 @@ use crate::options::Options;
 use connections::Connections;
 use shardscope_core::client::{Client, ClientTask};
 use shardscope_core::event::Origin;
-use shardscope_core::id::{ClientId, NodeId, ShardId};
+use shardscope_core::id::{ClientId, NodeId, ReplicaId, ShardId};
 use shardscope_core::key::{Descriptor, Key};
 use shardscope_core::message::{Message, ShardLocation};
 use shardscope_core::network::{Dispatcher, Network};
@@ -164,6 +164,10 @@ impl Cluster {
         }
     }
 
+    pub(crate) fn has_stuck_snapshot(&self, node: NodeId, shard: ShardId) -> bool {
+        self.node(node).is_ok_and(|node| node.has_stuck_snapshot(shard))
+    }
+
     /// The medium of a node's disk.
     pub(crate) fn medium(&self, node: &Node) -> &SimulatedMedium {
         &self.media[usize::from(node.id().0) - 1]
@@ -238,6 +242,12 @@ impl Cluster {
     /// The replica of a shard on a node that runs.
     pub(crate) fn running_replica(&self, node: NodeId, shard: ShardId) -> Option<ReplicaStatus> {
         self.running_node(node).ok()?.replica_status(shard)
+    }
+
+    /// How long a replica waits, once its leader's lease has ended, before it campaigns.
+    pub(crate) fn drawn_timeout_ms(&self, node: NodeId, replica: ReplicaId) -> Option<u64> {
+        let owner = Owner { node: node.0, scope: replica.0 };
+        self.runtime.drawn_timeout_ms(owner, self.options.election_timeout_ms)
     }
 
     /// Whether a node can receive, store and apply the entries of a shard that another one sends.

@@ -4,7 +4,7 @@ use serde::Serialize;
 
 use super::topic::Topic;
 use super::wording::Sentence;
-use super::{LessonView, Narrator, Part, Reading, SplitEntry, ToldStep};
+use super::{LessonView, Narrator, Outline, Part, PredictionView, Reading, SplitEntry, ToldStep};
 use crate::cluster::Cluster;
 use crate::command::Command;
 use crate::stage::{ClientHistory, Focus, Subject};
@@ -40,6 +40,12 @@ pub struct Commentary {
     pub follows_lesson: bool,
     /// The label of the rule that is switched off, by a lesson or by a script.
     pub rule_off: Option<&'static str>,
+    /// The question of that lesson, while the run follows it.
+    pub prediction: Option<PredictionView>,
+    /// Whether the page offers what a teacher needs: requests, walls and timers.
+    pub has_classroom_tools: bool,
+    /// Whether the election timers are held.
+    pub holds_timers: bool,
     /// The requests of a lesson or of commands, unless the run has a load.
     pub client: Option<ClientHistory>,
     /// The challenge that the run belongs to.
@@ -114,6 +120,8 @@ pub struct StepCaption {
     pub nodes: Vec<u16>,
     /// When its picture is clearest, such as while its message travels; `None` until that is known.
     pub holds_ns: Option<u64>,
+    /// Whether playback stops at that moment, because the reader may want to answer or to act.
+    pub awaits_reader: bool,
     /// What the stage shows of its subject now. Only the headline has this, and the other steps of its instant.
     pub focus: Option<Focus>,
     /// The name and the question of the lesson that explains it.
@@ -134,8 +142,10 @@ impl Narrator {
         view: &View,
         context: &Context,
     ) -> Commentary {
-        // The engine's statements would interrupt a lesson.
-        let captions = if self.is_in_lesson() { self.story() } else { view.captions.clone() };
+        // The engine's statements would interrupt a lesson, and expect timers that run.
+        let holds_timers = cluster.holds_timers();
+        let mut captions = if self.is_in_lesson() { self.story() } else { view.captions.clone() };
+        captions.retain(|it| !holds_timers || it.statement.is_none());
         let with_step = |caption: CaptionView| {
             let told =
                 self.told.iter().find(|it| it.id == caption.id && caption.statement.is_none());
@@ -146,7 +156,7 @@ impl Narrator {
             !told.is_story() && (told.at >= context.authored_until || told.part == Part::Setback)
         });
         let steps: Vec<_> = steps.cloned().map(Line::of_step).collect();
-        let headline = self.headline(&captions, &steps, view, context);
+        let headline = self.headline(&captions, &steps, holds_timers, view, context);
         let id = headline.as_ref().map(|it| it.caption.id.clone());
         let has_headline = id.as_ref() != captions.last().map(|it| &it.caption.id);
         let is_narrated =
@@ -174,9 +184,19 @@ impl Narrator {
             (line.caption.told_ns == headline_ns)
                 .then(|| subject.focus(entries, lesson, cluster, view))?
         };
+        let prediction = self.outline.as_ref().and_then(Outline::prediction);
+        let awaits_reader = |line: &Line| match &prediction {
+            Some(prediction) => prediction.asked_at == line.caption.id,
+            None => holds_timers && line.told.as_ref().is_some_and(|it| it.sentence.is_decisive),
+        };
+        let finish =
+            |line: Line| StepCaption { awaits_reader: awaits_reader(&line), ..line.finish(focus) };
         #[allow(deprecated)]
         Commentary {
-            steps: all.map(|line| line.finish(focus)).collect(),
+            steps: all.map(finish).collect(),
+            prediction,
+            has_classroom_tools: lesson.is_some(),
+            holds_timers,
             has_headline,
             is_narrated,
             owes_answer: self.owes_answer(),
@@ -221,6 +241,7 @@ impl Line {
             shard: sentence.and_then(|it| it.shard).map(|shard| shard.0),
             nodes: sentence.iter().flat_map(|it| it.nodes.iter()).map(|it| it.0).collect(),
             holds_ns: told.map_or(self.caption.told_ns, |told| told.holds_at.map(Time::as_nanos)),
+            awaits_reader: false,
             focus,
             why: None,
             caption: self.caption,

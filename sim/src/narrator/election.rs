@@ -6,10 +6,13 @@ use super::nodes::Nodes;
 use super::step::{ElectionStep, Step};
 use crate::cluster::Cluster;
 use crate::observer::ClusterHistory;
+use crate::stage::{LessonPast, NoVote};
 use shardscope_core::event::{EventKind, Role};
 use shardscope_core::id::{NodeId, ShardId};
+use shardscope_core::network::Payload;
 use shardscope_core::node::NodeStatus;
 use shardscope_core::placement::Layout;
+use shardscope_core::replica::ReplicaStatus;
 use shardscope_core::runtime::Time;
 use shardscope_core::traffic::{Endpoint, MessageKind, Traffic};
 
@@ -48,16 +51,29 @@ impl Elections {
         self.ordered.is_some()
     }
 
-    pub(super) fn note(&mut self, event: &EventKind, cluster: &Cluster) -> Option<Step> {
+    pub(super) fn note(
+        &mut self,
+        event: &EventKind,
+        cluster: &Cluster,
+        past: Option<&LessonPast>,
+    ) -> Option<Step> {
         if let EventKind::ElectionForced { shard, node, .. } = *event {
             self.follow(shard, cluster.runtime.now());
             self.ordered = Some((shard, node, self.last_began));
         }
         let election = self.followed.as_mut().filter(|it| event.shard() == Some(it.shard))?;
-        let (shard, step) = (election.shard, step_of(event, election.shard, cluster)?);
+        let (shard, step) = (election.shard, step_of(event, election.shard, cluster, past)?);
         match step {
             ElectionStep::Won(_) => (self.followed, self.ordered) = (None, None),
-            _ if election.told.len() == STEPS_MAX || election.told.contains(&step) => return None,
+            _ if election.told.len() == STEPS_MAX
+                || election.told.iter().any(|it| repeats(&step, it)) =>
+            {
+                return None;
+            }
+            ElectionStep::SplitVote(..) => {
+                self.ordered = None;
+                election.told.push(step.clone());
+            }
             _ => election.told.push(step.clone()),
         }
         Some(Step::Election(shard, step))
@@ -73,10 +89,17 @@ impl Elections {
         let has_leader = |shard| leaderless.iter().all(|(other, _)| *other != shard);
         // The old leader may be back.
         self.followed.take_if(|it| has_leader(it.shard));
-        let failed =
-            self.ordered.take_if(|(shard, _, at)| has_leader(*shard) || *at + AFTERMATH_MAX <= now);
+        let failed = self.ordered.take_if(|(shard, _, at)| {
+            has_leader(*shard) || cluster.holds_timers() || *at + AFTERMATH_MAX <= now
+        });
         if let Some((shard, node, _)) = failed {
-            return Some(Step::Election(shard, ElectionStep::NotWon(node)));
+            return Some(Step::Election(
+                shard,
+                ElectionStep::NotWon {
+                    node,
+                    is_held: cluster.holds_timers() && !has_leader(shard),
+                },
+            ));
         }
         let silence = 2 * Duration::from_millis(cluster.options.heartbeat_ms);
         let (shard, step) = leaderless
@@ -84,7 +107,9 @@ impl Elections {
             .filter(|(_, since)| self.last_began <= *since && *since + silence <= now)
             .take(CHECKED_SHARDS_MAX)
             .find_map(|(shard, _)| {
-                let silent = silent_majority(shard, silence, cluster).map(ElectionStep::Silence);
+                let step =
+                    if cluster.holds_timers() { ElectionStep::Held } else { ElectionStep::Silence };
+                let silent = silent_majority(shard, silence, cluster).map(step);
                 Some((
                     shard,
                     silent.or_else(|| lost_half(shard, cluster).map(ElectionStep::HalfLost))?,
@@ -100,10 +125,29 @@ impl Elections {
     }
 }
 
-fn step_of(event: &EventKind, shard: ShardId, cluster: &Cluster) -> Option<ElectionStep> {
+/// Whether a step says nothing new. Of the votes that a candidate gets, or is refused for one reason, one is told.
+fn repeats(step: &ElectionStep, told: &ElectionStep) -> bool {
+    match (step, told) {
+        (
+            ElectionStep::Vote { candidate, refusal, .. },
+            ElectionStep::Vote { candidate: same, refusal: reason, .. },
+        ) => (candidate, refusal) == (same, reason),
+        _ => step == told,
+    }
+}
+
+fn step_of(
+    event: &EventKind,
+    shard: ShardId,
+    cluster: &Cluster,
+    past: Option<&LessonPast>,
+) -> Option<ElectionStep> {
     let (kind, is_reply, from, to) = match *event {
         EventKind::RoleChanged { node, role: Role::Leader, .. } => {
             return Some(ElectionStep::Won(node));
+        }
+        EventKind::MessageDelivered { kind: MessageKind::Vote, reply: true, .. } => {
+            return split_vote(shard, cluster);
         }
         EventKind::MessageSent {
             kind: kind @ (MessageKind::PreVote | MessageKind::Vote),
@@ -122,9 +166,45 @@ fn step_of(event: &EventKind, shard: ShardId, cluster: &Cluster) -> Option<Elect
     if !is_reply {
         return Some(ElectionStep::Campaign { node: from, term });
     }
-    let is_granted =
-        cluster.running_replica(from, shard)?.vote == Some((term, candidate.address.replica));
-    Some(ElectionStep::Vote { voter: from, candidate: to, is_granted })
+    Some(ElectionStep::Vote {
+        voter: from,
+        candidate: to,
+        refusal: NoVote::of(from, to, shard, cluster, past),
+    })
+}
+
+/// Whether the newest term has several candidates, all answers have arrived, and the voters that are left would give
+/// none of them a majority.
+fn split_vote(shard: ShardId, cluster: &Cluster) -> Option<ElectionStep> {
+    let replicas: Vec<_> =
+        cluster.nodes.iter().filter_map(|it| cluster.running_replica(it.id(), shard)).collect();
+    let term = replicas.iter().filter_map(|it| Some(it.raft.as_ref()?.term)).max()?;
+    let is_candidate = |it: &&ReplicaStatus| {
+        it.raft.as_ref().is_some_and(|it| (it.role, it.term) == (Role::Candidate, term))
+    };
+    let has_lost = |candidate: &ReplicaStatus| {
+        let own = candidate.address;
+        let may_vote = |voter: &&ReplicaStatus| match voter.vote {
+            Some(vote) if vote.0 == term => vote.1 == own.replica,
+            _ => passes_votes(own.node, voter.address.node, shard, cluster),
+        };
+        let voters = candidate.descriptor.iter().flat_map(|it| &it.members).filter(|it| it.voter);
+        2 * replicas.iter().filter(may_vote).count() <= voters.count()
+    };
+    let is_over = !cluster.wire.in_flight(|mut all| {
+        (&mut all).any(|(it, _)| it.shard == Some(shard) && it.payload.kind() == MessageKind::Vote)
+    });
+    let has_leader = replicas
+        .iter()
+        .filter_map(|it| it.raft.as_ref())
+        .any(|it| (it.role, it.term) == (Role::Leader, term));
+    let candidates: Nodes =
+        replicas.iter().filter(is_candidate).map(|it| it.address.node).collect();
+    (is_over
+        && !has_leader
+        && candidates.len() > 1
+        && replicas.iter().filter(is_candidate).all(has_lost))
+    .then_some(ElectionStep::SplitVote(candidates, term))
 }
 
 fn passes_votes(from: NodeId, to: NodeId, shard: ShardId, cluster: &Cluster) -> bool {

@@ -47,13 +47,17 @@ impl Narrator {
         &self,
         captions: &[Line],
         steps: &[Line],
+        holds_timers: bool,
         view: &View,
         context: &Context,
     ) -> Option<Line> {
         let ranked = [
             test_result(view, &context.reading),
             context.goal.as_ref().filter(|it| it.own_from.is_none()).map(super::Goal::line),
-            steps.last().filter(|step| self.is_news(step, captions.last(), view, context)).cloned(),
+            steps
+                .last()
+                .filter(|step| self.is_news(step, captions.last(), holds_timers, view, context))
+                .cloned(),
             script_waits(view, context),
             // A caption of the story or of a script, unless the engine has a statement that matters more.
             captions.last().cloned(),
@@ -62,12 +66,21 @@ impl Narrator {
         ranked.into_iter().flatten().next()
     }
 
-    /// Whether a step is recent, and no older than the view's newest caption.
-    fn is_news(&self, step: &Line, newest: Option<&Line>, view: &View, context: &Context) -> bool {
+    /// Whether a step is recent, and no older than the view's newest caption. While the timers are held, the engine
+    /// has no statement that could replace it.
+    fn is_news(
+        &self,
+        step: &Line,
+        newest: Option<&Line>,
+        holds_timers: bool,
+        view: &View,
+        context: &Context,
+    ) -> bool {
         let Some(ToldStep { at, part, .. }) = step.told else { return false };
         let now = Time::from_nanos(context.reading.waiting_since_ns.unwrap_or(view.time_ns));
-        let is_recent =
-            now <= at + HEADLINE_MAX || part == Part::Waiting && self.elections.is_under_way();
+        let is_recent = holds_timers
+            || now <= at + HEADLINE_MAX
+            || part == Part::Waiting && self.elections.is_under_way();
         let newest_ns = newest.and_then(|it| it.caption.told_ns);
         is_recent && newest_ns.is_none_or(|ns| ns + u64::from(self.is_overtaken) <= at.as_nanos())
     }

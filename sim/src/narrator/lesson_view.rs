@@ -16,7 +16,7 @@ pub struct LessonView {
     pub about: &'static str,
     /// The introduction has no rule.
     pub rule: Option<RuleView>,
-    /// The name and the question of the next lesson.
+    /// The name and the title of what follows in the course. The four phases have an empty name.
     pub next: Option<(&'static str, &'static str)>,
 }
 

@@ -18,10 +18,12 @@ mod nodes;
 mod outline;
 mod phase_result;
 mod phases;
+mod prediction;
 mod relocation;
 mod requests;
 mod split;
 pub(crate) mod step;
+mod takeover;
 mod topic;
 mod wording;
 mod write_path;
@@ -32,8 +34,8 @@ use crate::cluster::Cluster;
 use crate::command::Command;
 use crate::observer::ClusterHistory;
 use crate::phase::PhasePlan;
-use crate::stage::{LessonPast, Subject};
-use crate::view::CaptionView;
+use crate::stage::{Exchange, LessonPast, Subject};
+use crate::view::{CaptionView, View};
 pub use commentary::{ChallengeView, Commentary};
 pub(crate) use commentary::{Context, Goal, PhaseState};
 pub use headline::Reading;
@@ -41,7 +43,10 @@ pub use lesson_view::LessonView;
 pub(crate) use lesson_view::RuleView;
 pub(crate) use outline::{Cue, Ending, Impact, Outline, Stop, Variant, Words};
 pub use phases::CaptionTimes;
+use prediction::PredictionView;
+pub(crate) use prediction::{Claim, Guess, Prediction};
 use shardscope_core::event::Event;
+use shardscope_core::id::NodeId;
 use shardscope_core::runtime::Time;
 use split::SplitEntry;
 use step::{Background, ElectionStep, MoveStep, PhaseStep, Step};
@@ -66,11 +71,12 @@ pub(crate) struct Narrator {
     phase_end: Option<PhaseStep>,
     elections: election::Elections,
     divergences: divergence::Divergences,
+    takeovers: takeover::Takeovers,
     changes: change::Changes,
     drain: drain::Drain,
     requests: requests::Requests,
     dropped: dropped::Dropped,
-    /// `None` if the run is neither a lesson nor without a rule.
+    /// `None` if the run is no lesson, has all rules, and has never had its timers held.
     lesson_past: Option<LessonPast>,
     /// The number of the last event at the last update.
     seen: u64,
@@ -121,6 +127,23 @@ impl Narrator {
         self.told.iter().filter(|told| told.is_story()).map(ToldStep::caption).collect()
     }
 
+    /// Takes those voters from each candidate's count that have adopted its vote only after refusing it.
+    pub(crate) fn remove_refused_votes(&self, view: &mut View) {
+        let Some(past) = &self.lesson_past else { return };
+        for candidate in view.replicas.iter_mut().filter(|it| !it.votes_granted.is_empty()) {
+            let granted = candidate.votes_granted.iter().copied();
+            candidate.votes_granted = granted
+                .filter(|it| {
+                    past.refusal(NodeId(*it), NodeId(candidate.node), candidate.term).is_none()
+                })
+                .collect();
+        }
+    }
+
+    pub(crate) fn last_request(&self) -> Option<Exchange> {
+        self.requests.history()?.pop()
+    }
+
     /// Notes what a command may destroy.
     pub(crate) fn expect_command(&mut self, command: &Command, cluster: &Cluster) {
         self.dropped.expect_command(command, cluster);
@@ -134,6 +157,9 @@ impl Narrator {
         self.is_overtaken = true;
         self.phases.is_authored |= command.is_narration();
         self.outline.take_if(|outline| !outline.expects(command));
+        if cluster.holds_timers() {
+            self.lesson_past.get_or_insert_default();
+        }
         if command.is_repair() {
             self.last_repair = cluster.runtime.now();
             self.changes.expect_progress();
@@ -142,7 +168,11 @@ impl Narrator {
         let step = self.changes.note_command(command, cluster);
         let step = step.or_else(|| self.requests.note_command(command, cluster.runtime.now()));
         let step = step.or_else(|| self.dropped.note_command(cluster.runtime.now()));
-        let step = step.or_else(|| self.outline.as_mut()?.note_command(command));
+        let step = step.or_else(|| self.outline.as_mut()?.note_command(command, cluster));
+        // The engine's statements expect timers that run.
+        let is_told = cluster.holds_timers() || *command == Command::RELEASE_TIMERS;
+        let step = step
+            .or_else(|| Background::of(command, cluster).filter(|_| is_told).map(Step::Background));
         self.offer(step, cluster);
         self.tell_stop(Cue::Command(command), cluster);
     }
@@ -150,7 +180,7 @@ impl Narrator {
     /// Notes an event. `cluster` is in the state after all events of this instant.
     pub(crate) fn note(&mut self, event: &Event, cluster: &Cluster) {
         if let Some(past) = &mut self.lesson_past {
-            past.note(&event.kind);
+            past.note(&event.kind, cluster);
         }
         let will_delete = |node| relocation::will_delete(node, PhasePlan::CHILD, cluster);
         if cluster.options.supports_phases()
@@ -161,9 +191,12 @@ impl Narrator {
                 _ => self.tell_phase(phase, step, cluster),
             }
         }
-        let step = self.elections.note(&event.kind, cluster);
+        let step = self.elections.note(&event.kind, cluster, self.lesson_past.as_ref());
         self.offer(step, cluster);
-        let step = self.divergences.note(&event.kind, cluster);
+        let step = match self.shows_every_entry() {
+            true => self.takeovers.note(&event.kind, cluster),
+            false => self.divergences.note(&event.kind, cluster),
+        };
         self.offer(step, cluster);
         let step = self.changes.note(&event.kind, cluster);
         self.offer(step, cluster);
@@ -229,7 +262,7 @@ impl Narrator {
     }
 
     fn tell_phase(&mut self, phase: u8, step: PhaseStep, cluster: &Cluster) {
-        let phase = Some(phase).filter(|_| cluster.options.scenario.is_empty());
+        let phase = Some(phase).filter(|_| cluster.options.scenario_name().is_empty());
         self.select(&Step::Phase(step), phase, cluster);
     }
 
@@ -259,6 +292,10 @@ impl Narrator {
             // A person wants to see what the command has gained.
             (sentence.hold, sentence.subject) = (wording::FIGURES, Some(Subject::Load));
         }
+        if cluster.holds_timers() && matches!(step, Step::Election(_, ElectionStep::Won(_))) {
+            // A person can act after the winner has flushed its first entry, and before a follower has it.
+            sentence.hold = wording::HOLD;
+        }
         let topic = sentence.topic.name();
         // A disturbed phase can repeat a step many times.
         match phase.filter(|_| self.told.iter().all(|told| told.id != topic)) {
@@ -267,24 +304,37 @@ impl Narrator {
         }
     }
 
+    fn shows_every_entry(&self) -> bool {
+        self.lesson_past.is_some() && !self.requests.has_load()
+    }
+
     fn is_in_lesson(&self) -> bool {
         self.outline.as_ref().is_some_and(Outline::tells_everything)
     }
 
     /// Tells the scenario's next stop if this is its cue. Returns whether it is.
     fn tell_stop(&mut self, cue: Cue<'_>, cluster: &Cluster) -> bool {
-        let Some(stop) = self.outline.as_mut().and_then(|it| it.take(cue)) else { return false };
+        let Some(outline) = &mut self.outline else { return false };
+        let Some(stop) = outline.take(cue) else { return false };
+        let last = self.requests.history().and_then(|mut it| it.pop());
+        outline.decide(stop, last.as_ref(), cluster);
         let mut sentence = match (stop.words, cue) {
             (Words::OfStep, Cue::Step(step)) => wording::of(step),
-            (Words::OfStep, _) => unreachable!("a test tells each stop"),
+            (Words::Reworded(text, details), Cue::Step(step)) => {
+                let step = wording::of(step);
+                let own = wording::own(text, details, step.nodes.iter().next());
+                Sentence { subject: step.subject, entries: step.entries, ..own }
+            }
+            (Words::OfStep | Words::Reworded(..), _) => unreachable!("a test tells each stop"),
+            (Words::Continued(text, details), _) => {
+                Sentence { subject: None, ..wording::own(text, details, None) }
+            }
             (Words::Own(text, details), Cue::Event(event)) => {
                 wording::own(text, details, event.node())
             }
             (Words::Own(text, details), _) => wording::own(text, details, None),
             (Words::Verdict(details), _) => {
-                let Some(last) = self.requests.history().and_then(|mut it| it.pop()) else {
-                    return false;
-                };
+                let Some(last) = last else { return false };
                 wording::verdict(&last, details, cluster.runtime.now())
             }
         };

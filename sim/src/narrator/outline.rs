@@ -4,6 +4,7 @@ use std::collections::VecDeque;
 use std::time::Duration;
 
 use super::nodes::Nodes;
+use super::prediction::{Prediction, PredictionView};
 use super::step::{Background, ElectionStep, Reroute, Step};
 use super::topic::Topic;
 use super::wording::{self, Sentence};
@@ -52,6 +53,10 @@ pub(crate) enum Words {
     OfStep,
     /// A sentence and its details. `{node}` stands for the node of the event.
     Own(&'static str, &'static str),
+    /// The same, with the picture of its step.
+    Reworded(&'static str, &'static str),
+    /// The same, with the subject of the sentence before it.
+    Continued(&'static str, &'static str),
     /// What became of the client's last request, and these details.
     Verdict(&'static str),
 }
@@ -85,6 +90,9 @@ pub(crate) struct Outline {
     /// The first figure of the ending.
     before: Option<u64>,
     clocks_ahead: Nodes,
+    prediction: Option<&'static Prediction>,
+    /// For each of its answers, whether it was right, and why.
+    results: Vec<(bool, &'static str)>,
 }
 
 impl Outline {
@@ -93,10 +101,31 @@ impl Outline {
         stops: Vec<&'static Stop>,
         ending: Ending,
         details: &'static str,
+        prediction: Option<&'static Prediction>,
     ) -> Self {
         let steps = Script::parse(script).expect("a test runs each scenario").steps;
         let commands = steps.into_iter().filter_map(|step| step.command).collect();
-        Self { stops, commands, ending, details, before: None, clocks_ahead: Nodes::default() }
+        Self {
+            stops,
+            commands,
+            ending,
+            details,
+            before: None,
+            clocks_ahead: Nodes::default(),
+            prediction,
+            results: Vec::new(),
+        }
+    }
+
+    /// Settles the prediction if this stop decides it. `last` is the client's last request.
+    pub(super) fn decide(&mut self, stop: &Stop, last: Option<&Exchange>, cluster: &Cluster) {
+        if let Some(prediction) = self.prediction.filter(|it| it.stops.1 == stop.id) {
+            self.results = prediction.decide(last, cluster);
+        }
+    }
+
+    pub(super) fn prediction(&self) -> Option<PredictionView> {
+        self.prediction.map(|it| it.view(&self.results))
     }
 
     /// Whether this is the script's next command. After any other, the ending may be false.
@@ -119,18 +148,12 @@ impl Outline {
         (self.stops[at].matches)(cue).then(|| self.stops.remove(at))
     }
 
-    pub(super) fn note_command(&mut self, command: &Command) -> Option<Step> {
-        Some(Step::Background(match *command {
-            Command::Crash { node } => Background::Crashed(node),
-            Command::Restart { node } => Background::Restarted(node),
-            Command::Isolate { node } => Background::Isolated(node),
-            Command::Heal => Background::Healed,
-            Command::SetClock { node, offset_ns: 1.., .. } => {
-                self.clocks_ahead.insert(node);
-                Background::ClocksAhead(self.clocks_ahead)
-            }
-            _ => return None,
-        }))
+    pub(super) fn note_command(&mut self, command: &Command, cluster: &Cluster) -> Option<Step> {
+        if let Command::SetClock { node, offset_ns: 1.., .. } = *command {
+            self.clocks_ahead.insert(node);
+            return Some(Step::Background(Background::ClocksAhead(self.clocks_ahead)));
+        }
+        Background::of(command, cluster).map(Step::Background)
     }
 
     pub(super) fn step_of(event: &Event) -> Option<Step> {

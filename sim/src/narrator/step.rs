@@ -1,7 +1,10 @@
 //! The steps that the narrator tells, as data. Each describes the cluster at the moment of its creation.
 
 use super::nodes::Nodes;
-use crate::stage::Exchange;
+use crate::cluster::Cluster;
+use crate::command::Command;
+use crate::observer::connected_groups;
+use crate::stage::{Exchange, NoVote};
 use shardscope_core::event::{MergeFailure, PlacementStep, Refusal};
 use shardscope_core::id::{ClientId, NodeId, ShardId};
 use shardscope_core::key::{Key, KeyRange};
@@ -12,6 +15,7 @@ use shardscope_core::traffic::MessageKind;
 pub(crate) enum Step {
     Phase(PhaseStep),
     Election(ShardId, ElectionStep),
+    Takeover(ShardId, TakeoverStep),
     Split(Cut, SplitStep),
     Move(ShardId, MoveStep),
     Drain(NodeId, DrainStep),
@@ -76,6 +80,11 @@ pub(crate) enum Background {
     Crashed(NodeId),
     Restarted(NodeId),
     Isolated(NodeId),
+    /// The first side of a partition, all other nodes, and the number of sides.
+    Separated(Nodes, Nodes, usize),
+    Timers {
+        are_held: bool,
+    },
     Healed,
     ClocksAhead(Nodes),
     Written(ClientId, Exchange),
@@ -84,6 +93,26 @@ pub(crate) enum Background {
     Hot(ShardId),
     Woke(ShardId),
     Slept(ShardId),
+}
+
+impl Background {
+    pub(super) fn of(command: &Command, cluster: &Cluster) -> Option<Self> {
+        Some(match *command {
+            Command::Crash { node } => Self::Crashed(node),
+            Command::Restart { node } => Self::Restarted(node),
+            Command::Isolate { node } => Self::Isolated(node),
+            Command::Separate { .. } => {
+                let sides = connected_groups(cluster);
+                let (first, others) = sides.split_first().filter(|_| sides.len() > 1)?;
+                let nodes = |ids: &[u16]| ids.iter().copied().map(NodeId).collect();
+                Self::Separated(nodes(first), nodes(&others.concat()), sides.len())
+            }
+            Command::Heal => Self::Healed,
+            Command::HOLD_TIMERS => Self::Timers { are_held: true },
+            Command::RELEASE_TIMERS => Self::Timers { are_held: false },
+            _ => return None,
+        })
+    }
 }
 
 /// A client has replaced this version of its route to a shard.
@@ -122,7 +151,15 @@ pub(crate) enum RequestStep {
 pub(crate) enum WriteStep {
     Logged(NodeId),
     Copied(NodeId),
-    Majority { flushed: usize, voters: usize },
+    Majority {
+        flushed: usize,
+        voters: usize,
+    },
+    /// The leader reaches no further voter.
+    Minority {
+        flushed: usize,
+        voters: usize,
+    },
     Applied(NodeId),
 }
 
@@ -130,6 +167,8 @@ pub(crate) enum WriteStep {
 pub(crate) enum ElectionStep {
     /// These followers hear from no leader, and are enough to elect one.
     Silence(Nodes),
+    /// The same while their timers are held.
+    Held(Nodes),
     /// The shard has two voters, and this one is down.
     HalfLost(NodeId),
     PreVote(NodeId),
@@ -140,11 +179,32 @@ pub(crate) enum ElectionStep {
     Vote {
         voter: NodeId,
         candidate: NodeId,
-        is_granted: bool,
+        refusal: Option<NoVote>,
     },
+    /// None of these candidates can win this term.
+    SplitVote(Nodes, u64),
     Won(NodeId),
     /// A command made this node campaign, and no new leader was elected.
-    NotWon(NodeId),
+    NotWon {
+        node: NodeId,
+        is_held: bool,
+    },
+}
+
+pub(crate) enum TakeoverStep {
+    SteppedDown(NodeId),
+    /// The leader has seen this higher term.
+    Deposed(NodeId, u64),
+    /// A majority has this entry of an older term, but none of the leader's own.
+    OldEntry {
+        entry: Entry,
+        flushed: usize,
+        voters: usize,
+    },
+    /// The leader has applied its empty entry, which has this index.
+    FirstCommit(NodeId, u64),
+    /// The node has replaced this entry with the leader's.
+    Overwritten(NodeId, Entry),
 }
 
 pub(crate) enum DrainStep {

@@ -4,7 +4,7 @@ use super::requests::CLIENT;
 use super::step::{Step, WriteStep};
 use crate::cluster::Cluster;
 use crate::stage::{SEARCHED_ENTRIES, has_flushed_entry, log_of};
-use shardscope_core::event::EventKind;
+use shardscope_core::event::{EventKind, Role};
 use shardscope_core::id::{NodeId, ShardId};
 use shardscope_core::raft::entry::Proposal;
 use shardscope_core::raft::types::{Entry, EntryPayload};
@@ -40,6 +40,8 @@ impl WritePath {
         };
         *last = match (*last, event) {
             _ if event.shard() != Some(*shard) => return None,
+            // Nobody counts the copies for a leader that is gone.
+            _ if !leads(*leader, *shard, cluster) => return None,
             (
                 WriteStep::Logged(_),
                 &EventKind::MessageDelivered { to: Endpoint::Node(node), .. },
@@ -49,7 +51,18 @@ impl WritePath {
                 WriteStep::Copied(node)
             }
             (WriteStep::Copied(_), EventKind::MessageSent { reply: true, .. }) => {
-                majority(*shard, entry, *leader, cluster)?
+                match flushed_voters(*shard, entry, *leader, cluster)? {
+                    (flushed, voters) if 2 * flushed > voters => {
+                        WriteStep::Majority { flushed, voters }
+                    }
+                    (flushed, voters)
+                        if cluster.holds_timers()
+                            && flushed == reached(*shard, *leader, cluster) =>
+                    {
+                        WriteStep::Minority { flushed, voters }
+                    }
+                    _ => return None,
+                }
             }
             (
                 WriteStep::Majority { .. },
@@ -72,8 +85,30 @@ fn find(serial: u64, node: NodeId, shard: ShardId, cluster: &Cluster) -> Option<
     log_of(node, shard, cluster)?.tail(SEARCHED_ENTRIES as usize, own).into_iter().flatten().next()
 }
 
-/// `None` during a change of the voters, when one count does not decide.
-fn majority(shard: ShardId, entry: &Entry, leader: NodeId, cluster: &Cluster) -> Option<WriteStep> {
+fn leads(node: NodeId, shard: ShardId, cluster: &Cluster) -> bool {
+    cluster
+        .running_replica(node, shard)
+        .and_then(|it| it.raft)
+        .is_some_and(|it| it.role == Role::Leader)
+}
+
+/// The number of replicas that can store a leader's entries, its own included.
+fn reached(shard: ShardId, leader: NodeId, cluster: &Cluster) -> usize {
+    cluster
+        .nodes
+        .iter()
+        .filter(|it| it.id() == leader || cluster.can_replicate(shard, leader, it.id()))
+        .count()
+}
+
+/// How many of a leader's voters have an entry on disk, and how many there are. `None` during a change of the voters,
+/// when one count does not decide.
+pub(super) fn flushed_voters(
+    shard: ShardId,
+    entry: &Entry,
+    leader: NodeId,
+    cluster: &Cluster,
+) -> Option<(usize, usize)> {
     let membership = cluster.node(leader).ok()?.newest_membership(shard)?;
     let [voters] = &membership.get_joint_config()[..] else { return None };
     let flushed = voters.iter().filter(|voter| {
@@ -81,6 +116,5 @@ fn majority(shard: ShardId, entry: &Entry, leader: NodeId, cluster: &Cluster) ->
             .get_node(voter)
             .is_some_and(|at| has_flushed_entry(at.node, **voter, entry, cluster))
     });
-    let (flushed, voters) = (flushed.count(), voters.len());
-    (2 * flushed > voters).then_some(WriteStep::Majority { flushed, voters })
+    Some((flushed.count(), voters.len()))
 }

@@ -31,6 +31,7 @@ pub(crate) use progress::Meters;
 pub use progress::PhaseProgress;
 pub(crate) use quorum::shard_without_quorum;
 pub(crate) use recent_load::Performance;
+pub(crate) use scene::connected_groups;
 pub use scene::{PendingRequest, SceneDetails};
 pub use view::{CheckerSummary, ClientSnapshot, ClusterSnapshot, Narration};
 
@@ -122,9 +123,7 @@ impl Observer {
         let summary = CheckerSummary::new(counts, checkers.violations().first());
         let traffic = self.traffic.views();
         let snapshot = ClusterSnapshot { traffic, ..snapshot::take(cluster, steps, logs) };
-        self.history.view_with(snapshot, narration, awaited, summary, |node, shard| {
-            cluster.node(node).is_ok_and(|node| node.has_stuck_snapshot(shard))
-        })
+        self.history.view_with(snapshot, narration, awaited, summary, Some(cluster))
     }
 
     /// All violations so far.

@@ -6,7 +6,8 @@
 //! least as long as theirs. A replica is healthy if it is initialized and has no stuck snapshot, and its node runs,
 //! flushes in reasonable time and reaches clients. A disk that is too slow for an election does no harm while the shard
 //! has a leader. The keys of a frozen shard also need the left shard, whose log decides the merge.
-//! Everything is computed again only after an event that may change it.
+//! Everything is computed again only after an event that may change it. While the election timers are held, the cluster
+//! cannot replace a leader by itself, so no key counts.
 
 use std::collections::BTreeSet;
 use std::rc::Rc;
@@ -42,6 +43,7 @@ pub(crate) struct ServableRanges {
     disturbed_nodes: Vec<NodeId>,
     /// The delayed messages that are still in flight.
     delayed: BTreeSet<u64>,
+    holds_timers: bool,
     is_outdated: bool,
 }
 
@@ -53,6 +55,7 @@ impl Default for ServableRanges {
             disturbed: Vec::new(),
             disturbed_nodes: Vec::new(),
             delayed: BTreeSet::new(),
+            holds_timers: false,
             is_outdated: true,
         }
     }
@@ -114,6 +117,9 @@ impl ServableRanges {
 
     /// The ranges that the cluster can serve now, if they have changed.
     pub(crate) fn update(&mut self, cluster: &Cluster) -> Option<Rc<Vec<KeyRange>>> {
+        // No event says that the timers are held.
+        self.is_outdated |=
+            std::mem::replace(&mut self.holds_timers, cluster.holds_timers()) != self.holds_timers;
         if !std::mem::take(&mut self.is_outdated) {
             return None;
         }
@@ -127,7 +133,9 @@ impl ServableRanges {
         let shards = shards(replicas.iter().filter_map(|r| r.descriptor.clone()));
         let works = |shard: ShardId| {
             let of = replicas.iter().filter(|r| r.address.shard == shard);
-            !disturbed.contains(&shard) && can_serve(cluster, &of.collect::<Vec<_>>())
+            !self.holds_timers
+                && !disturbed.contains(&shard)
+                && can_serve(cluster, &of.collect::<Vec<_>>())
         };
         let served = shards.into_iter().filter(|d| {
             let mut left = cluster.nodes.iter().filter_map(|node| node.merge_target(d));

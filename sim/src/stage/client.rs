@@ -10,6 +10,7 @@ use shardscope_core::id::{NodeId, ShardId};
 use shardscope_core::key::Key;
 use shardscope_core::operation::{Answer, Change, Operation, WriteAnswer};
 use shardscope_core::runtime::Time;
+use shardscope_engine::statements::list;
 use shardscope_runtime::time_text::span;
 
 /// Maximum number of requests that the client shows.
@@ -27,6 +28,8 @@ pub struct ClientHistory {
     pub requests: Vec<RequestLine>,
     /// Its routes, once a shard was split.
     pub routes: Wordings,
+    /// Which nodes it reaches, unless that is all of them.
+    pub reach: Wordings,
     /// The key and the value that the page offers for a request by hand.
     pub next_write: (u64, u64),
 }
@@ -106,6 +109,18 @@ impl Exchange {
         format!("{number}{} key {}{value}", self.operation.verb(), self.key)
     }
 
+    /// Such as `reads 10, not 20`.
+    pub(crate) fn result(&self) -> String {
+        match (self.answer, self.missed_value) {
+            (Some(Answer::Value(old)), Some(new)) => {
+                format!("reads {}, not {new}", display_value(old))
+            }
+            (Some(Answer::Value(value)), None) => format!("reads {}", display_value(value)),
+            (Some(_), _) => format!("done in {}", span(self.took_ns)),
+            (None, _) => "no answer".into(),
+        }
+    }
+
     fn line(&self, view: &View) -> RequestLine {
         let waited_ns = view.time_ns - self.since.as_nanos();
         let (result, is_bad) = match (self.answer, self.missed_value) {
@@ -140,11 +155,25 @@ impl ClientHistory {
         Self {
             requests: latest.iter().map(|it| it.line(view)).collect(),
             routes: routes_of(1, 0, view).filter(|_| has_split).unwrap_or_default(),
+            reach: reach(view),
             next_write: (
                 all.last().map_or(view.key_space.first, |it| it.key.0),
                 all.iter().rev().find_map(Exchange::value).unwrap_or(0) % 90 + 10,
             ),
         }
+    }
+}
+
+fn reach(view: &View) -> Wordings {
+    let reached: Vec<_> =
+        view.nodes.iter().filter(|it| !it.no_clients).map(|it| it.name.clone()).collect();
+    match reached.len() {
+        0 => vec!["reaches no node".into(), "cut off".into()],
+        count if count == view.nodes.len() => Vec::new(),
+        _ => vec![
+            format!("reaches only {}", list(&reached, "and")),
+            format!("only {}", reached.join(", ")),
+        ],
     }
 }
 

@@ -9,6 +9,7 @@ use super::{Exchange, Source, Subject};
 use crate::checker::display_value;
 use crate::cluster::Cluster;
 use shardscope_core::event::{DropReason, EventKind};
+use shardscope_core::id::NodeId;
 use shardscope_core::message::{Message, Reply, Request, Retry};
 use shardscope_core::network::{Envelope, Payload};
 use shardscope_core::operation::Operation;
@@ -28,9 +29,16 @@ pub(crate) struct Carrier {
     id: u64,
     pub(super) from: Endpoint,
     pub(super) to: Endpoint,
+    is_reply: bool,
     content: String,
     pub(crate) sent: Time,
     pub(crate) due: Time,
+}
+
+impl Carrier {
+    pub(super) fn is_reply_of(&self, node: NodeId) -> bool {
+        self.is_reply && self.from == Endpoint::Node(node)
+    }
 }
 
 /// The last message that a link has lost.
@@ -62,6 +70,7 @@ impl Subject {
                     id,
                     from,
                     to,
+                    is_reply: matches!(message.payload, Message::RaftReply(_)),
                     sent,
                     due,
                     content: self.content_of(message, entries)?,

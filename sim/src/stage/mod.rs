@@ -10,6 +10,7 @@ mod messages;
 mod past;
 mod quorum;
 mod remarks;
+mod votes;
 
 use serde::Serialize;
 
@@ -28,6 +29,7 @@ use shardscope_core::id::{ClientId, NodeId, ShardId};
 use shardscope_core::key::Key;
 use shardscope_core::raft::types::Entry;
 use shardscope_core::traffic::Endpoint;
+pub(crate) use votes::NoVote;
 
 /// The details that the stage adds for one sentence.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]

@@ -3,13 +3,17 @@
 use litemap::LiteMap;
 
 use super::entries::{SEARCHED_ENTRIES, has_flushed_entry, log_of, serial_of};
+use super::votes::NoVote;
 use crate::cluster::Cluster;
 use crate::phase::PhasePlan;
 use shardscope_core::event::{EventKind, Role};
 use shardscope_core::id::{NodeId, ShardId};
+use shardscope_core::message::Message;
 use shardscope_core::node::Node;
 use shardscope_core::operation::WriteAnswer;
+use shardscope_core::raft::message::RaftReply;
 use shardscope_core::raft::types::{Entry, EntryPayload, Part, ReplicaRows};
+use shardscope_core::traffic::{Endpoint, MessageKind};
 
 /// More skipped entries than the logs of a lesson show.
 const SKIPPED_MAX: usize = 16;
@@ -33,6 +37,8 @@ pub(super) struct NodePast {
     pub(super) deposed_by: Option<u64>,
     /// The elections that it has started since it last won one.
     pub(super) campaigns: u32,
+    /// Its last answer to each candidate: the term, and the reason if it refused.
+    answers: LiteMap<NodeId, (u64, Result<(), NoVote>)>,
 }
 
 pub(super) enum Unflushed {
@@ -49,7 +55,43 @@ impl Unflushed {
 }
 
 impl LessonPast {
-    pub(crate) fn note(&mut self, event: &EventKind) {
+    /// Why a voter has refused a candidate. A deposed leader adopts the candidate's vote later, but never sends it.
+    pub(crate) fn refusal(&self, voter: NodeId, candidate: NodeId, term: u64) -> Option<NoVote> {
+        self.answer(voter, candidate, term)?.err()
+    }
+
+    /// What a voter has answered a candidate in a term. It may have voted in a later one since.
+    pub(super) fn answer(
+        &self,
+        voter: NodeId,
+        candidate: NodeId,
+        term: u64,
+    ) -> Option<Result<(), NoVote>> {
+        let (asked_in, answer) = self.nodes.get(&voter)?.answers.get(&candidate)?;
+        (*asked_in == term).then_some(*answer)
+    }
+
+    pub(crate) fn note(&mut self, event: &EventKind, cluster: &Cluster) {
+        if let EventKind::MessageSent {
+            kind: MessageKind::Vote,
+            reply: true,
+            shard: Some(shard),
+            from: Endpoint::Node(voter),
+            to: Endpoint::Node(node),
+            id,
+            ..
+        } = *event
+        {
+            let refusal = || {
+                let why = NoVote::of(voter, node, shard, cluster, Some(self))?;
+                Some((cluster.running_replica(node, shard)?.raft?.term, Err(why)))
+            };
+            if let Some(answer) =
+                granted_term(id, cluster).map(|term| (term, Ok(()))).or_else(refusal)
+            {
+                self.nodes.entry(voter).or_default().answers.insert(node, answer);
+            }
+        }
         let Some(past) = event.node().map(|node| self.nodes.entry(node).or_default()) else {
             return;
         };
@@ -63,6 +105,7 @@ impl LessonPast {
                     (past.leads_in, past.deposed_by, past.campaigns) = (Some(term), None, 0);
                 }
             }
+            EventKind::TransferStarted { .. } => past.leads_in = None,
             EventKind::NodeCrashed { .. } => {
                 (past.lost, past.leads_in) = (past.unflushed.take(), None);
             }
@@ -108,5 +151,15 @@ fn unflushed(node: &Node, cluster: &Cluster) -> Option<Unflushed> {
         let last = entries.iter().rfind(|it| matches!(it.payload, EntryPayload::Normal(_)))?;
         (!has_flushed_entry(node.id(), address.replica, last, cluster))
             .then(|| Unflushed::Entry(last.clone()))
+    })
+}
+
+/// The term of the vote that a travelling message grants.
+fn granted_term(id: u64, cluster: &Cluster) -> Option<u64> {
+    cluster.wire.in_flight(|mut all| match &(&mut all).find(|(it, _)| it.id == id)?.0.payload {
+        Message::RaftReply(RaftReply::Vote { response, .. }) if response.vote_granted => {
+            Some(response.vote.leader_id.term)
+        }
+        _ => None,
     })
 }

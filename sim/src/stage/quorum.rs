@@ -7,7 +7,6 @@ use super::{Source, Subject};
 use crate::view::{ReplicaView, RoleView};
 use shardscope_core::id::{NodeId, ReplicaId, ShardId};
 use shardscope_core::raft::types::{Entry, EntryPayload, Membership};
-use shardscope_core::traffic::Endpoint;
 
 /// A set of voters, of which a majority is needed. A joint configuration has two.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -23,22 +22,38 @@ pub struct Quorum {
     pub needed: usize,
     /// What the counted voters have done, such as `have it on disk`.
     pub claim: String,
+    /// Whether a majority does not commit the entry, because it is from an older term than the leader.
+    pub is_of_old_term: bool,
 }
 
 impl Source<'_> {
     pub(super) fn quorums(&self, shard: ShardId, entry: Option<&Entry>) -> Vec<Quorum> {
         let newest = |counts: &dyn Fn(&ReplicaView) -> bool| {
-            let running = self.replicas(shard).filter(|it| self.cluster.is_up(NodeId(it.node)));
+            let membership = |it: &ReplicaView| {
+                self.cluster.node(NodeId(it.node)).ok()?.newest_membership(shard)
+            };
+            let known = self.replicas(shard).filter_map(|it| Some((it, membership(it)?)));
             let best =
-                running.max_by_key(|it| (counts(it), it.role == RoleView::Leader, it.last_log))?;
-            self.cluster.node(NodeId(best.node)).ok()?.newest_membership(shard)
+                known.max_by_key(|(it, _)| (counts(it), it.role == RoleView::Leader, it.last_log));
+            best.map(|(_, membership)| membership)
         };
+        let is_of_old_term = entry.is_some_and(|entry| {
+            let (index, term) = (entry.log_id.index, entry.log_id.leader_id.term);
+            self.replicas(shard).all(|it| it.committed < index)
+                && self.replicas(shard).any(|it| it.term > term)
+        });
         let count =
             |membership: Option<Membership>, claim: &str, counts: &dyn Fn(&ReplicaView) -> bool| {
                 let quorum = |nodes: Vec<u16>| {
                     let voters = self.replicas(shard).filter(|it| nodes.contains(&it.node));
                     let counted = voters.filter(|it| counts(it)).map(|it| it.node).collect();
-                    Quorum { counted, needed: nodes.len() / 2 + 1, nodes, claim: claim.into() }
+                    Quorum {
+                        counted,
+                        needed: nodes.len() / 2 + 1,
+                        nodes,
+                        claim: claim.into(),
+                        is_of_old_term,
+                    }
                 };
                 membership.iter().flat_map(voter_sets).map(quorum).collect()
             };
@@ -77,18 +92,26 @@ impl Source<'_> {
         candidate.zip(vote).is_some_and(|(candidate, vote)| {
             (vote.leader_id.term, vote.leader_id.voted_for)
                 == (candidate.term, ReplicaId(candidate.id))
+                && self.lesson.is_none_or(|past| {
+                    past.refusal(NodeId(voter.node), node, candidate.term).is_none()
+                })
         })
     }
 
     /// Whether the candidate also knows of that vote.
     fn has_vote_of(&self, node: NodeId, voter: &ReplicaView) -> bool {
-        let travels = self.carriers.iter().any(|it| it.from == Endpoint::Node(NodeId(voter.node)));
+        let travels = self.carriers.iter().any(|it| it.is_reply_of(NodeId(voter.node)));
         let knows = |it: &ReplicaView| {
             it.role == RoleView::Leader && !travels || it.votes_heard.contains(&voter.node)
         };
-        voter.node == node.0
-            || self.has_voted_for(node, voter)
-                && self.replicas(ShardId(voter.shard)).any(|it| it.node == node.0 && knows(it))
+        let has_granted = |it: &ReplicaView| {
+            self.has_voted_for(node, voter)
+                || self.lesson.is_some_and(|past| {
+                    past.answer(NodeId(voter.node), node, it.term) == Some(Ok(()))
+                })
+        };
+        let mut replicas = self.replicas(ShardId(voter.shard));
+        voter.node == node.0 || replicas.any(|it| it.node == node.0 && has_granted(it) && knows(it))
     }
 
     fn works(&self, replica: &ReplicaView) -> bool {

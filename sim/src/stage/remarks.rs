@@ -5,10 +5,10 @@ use serde::Serialize;
 use super::client::routes_of;
 use super::entries::content;
 use super::past::Unflushed;
-use super::{Source, Subject, Wordings};
+use super::{NoVote, Source, Subject, Wordings};
 use crate::checker::display_value;
 use crate::view::{ReplicaView, RoleView};
-use shardscope_core::id::{NodeId, ReplicaId};
+use shardscope_core::id::{NodeId, ReplicaId, ShardId};
 use shardscope_core::key::Key;
 use shardscope_core::raft::types::{Part, ReplicaRows};
 use shardscope_runtime::time_text::span;
@@ -25,15 +25,21 @@ pub struct Remark {
     pub words: Wordings,
     /// Whether something is broken.
     pub is_bad: bool,
+    /// Whether it matters more than a timer that runs out.
+    pub is_urgent: bool,
 }
 
 impl Source<'_> {
     pub(super) fn remark(&self, replica: &ReplicaView) -> Option<Remark> {
         let harm = self.harm(replica);
         let is_bad = harm.is_some();
-        let words =
-            harm.or_else(|| self.of_lesson(replica)).or_else(|| self.of_subject(replica))?;
-        Some(Remark { replica: replica.id, words: words.into(), is_bad })
+        let vote = self.vote(replica);
+        let is_urgent = is_bad || vote.is_some();
+        let words = harm
+            .or(vote)
+            .or_else(|| self.of_lesson(replica))
+            .or_else(|| self.of_subject(replica))?;
+        Some(Remark { replica: replica.id, words: words.into(), is_bad, is_urgent })
     }
 
     pub(super) fn rerouted(&self) -> Option<(u64, Wordings)> {
@@ -42,13 +48,34 @@ impl Source<'_> {
         Some((client.0, routes.iter().map(|it| format!("client {} now {it}", client.0)).collect()))
     }
 
+    /// How a replica has answered the candidate that is the subject.
+    fn vote(&self, replica: &ReplicaView) -> Option<[String; 2]> {
+        let (Subject::Votes(shard, candidate), voter) = (self.subject, NodeId(replica.node)) else {
+            return None;
+        };
+        if shard.0 != replica.shard || replica.role != RoleView::Follower {
+            return None;
+        }
+        if self.has_voted_for(candidate, replica) {
+            return Some([format!("voted for {candidate}"), format!("for {candidate}")]);
+        }
+        let asker = self.replicas(shard).find(|it| it.node == candidate.0)?;
+        let has_answered = asker.votes_heard.contains(&voter.0)
+            || self.carriers.iter().any(|it| it.is_reply_of(voter));
+        let why = match self.lesson {
+            Some(past) => past.refusal(voter, candidate, asker.term),
+            None => {
+                NoVote::of(voter, candidate, shard, self.cluster, None).filter(|_| has_answered)
+            }
+        };
+        let [_, long, short] = why?.words();
+        Some([format!("no: {long}"), short])
+    }
+
     fn of_subject(&self, replica: &ReplicaView) -> Option<[String; 2]> {
         let node = &self.cluster.nodes[usize::from(replica.node) - 1];
         let is_of_shard = self.subject.shard().is_some_and(|it| it.0 == replica.shard);
         match self.subject {
-            Subject::Votes(_, candidate) if is_of_shard && candidate != node.id() => self
-                .has_voted_for(candidate, replica)
-                .then(|| [format!("voted for {candidate}"), format!("for {candidate}")]),
             Subject::Voters(_) if is_of_shard && replica.role == RoleView::Learner => {
                 Some(["has no vote".into(), "no vote".into()])
             }
@@ -106,8 +133,31 @@ impl Source<'_> {
                 format!("{} tries", past.campaigns),
             ],
             Some(term) => [format!("deposed by term {term}"), "deposed".into()],
-            None => return None,
+            None => return self.stored_vote(replica).or_else(|| self.timeout(replica)),
         })
+    }
+
+    /// Whom a follower without a leader has voted for in its term.
+    fn stored_vote(&self, replica: &ReplicaView) -> Option<[String; 2]> {
+        let others = self
+            .replicas(ShardId(replica.shard))
+            .filter(|it| it.id != replica.id && it.term == replica.term);
+        let chosen =
+            others.map(|it| NodeId(it.node)).find(|node| self.has_voted_for(*node, replica))?;
+        (replica.role == RoleView::Follower && replica.leader.is_none())
+            .then(|| [format!("voted for {chosen}"), format!("for {chosen}")])
+    }
+
+    /// After its leader's crash, when a follower will time out, counted from the last heartbeat.
+    fn timeout(&self, replica: &ReplicaView) -> Option<[String; 2]> {
+        let has_leader = self
+            .replicas(ShardId(replica.shard))
+            .any(|it| it.role != RoleView::Follower && it.role != RoleView::Asleep);
+        let drawn_ms =
+            self.cluster.drawn_timeout_ms(NodeId(replica.node), ReplicaId(replica.id))?;
+        let time = span((self.cluster.options.election_timeout_ms.1 + drawn_ms) * 1_000_000);
+        (replica.role == RoleView::Follower && !has_leader && !self.cluster.holds_timers())
+            .then(|| [format!("timeout: {time}"), time])
     }
 }
 

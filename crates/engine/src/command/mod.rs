@@ -4,6 +4,7 @@
 //! Commands are plain data. `cluster` carries them out, and a recording stores them with their
 //! times. This file declares each command, its example and the command that ends it.
 
+mod extra;
 mod json;
 mod table;
 
@@ -336,6 +337,7 @@ const CLIENTS: &str = "Clients";
 const STORY: &str = "Story";
 
 // Each command with its name and fields, an example, and what the example does. Fields after a semicolon are optional.
+// A constant has empty parentheses, and stands before the variant that it is made of.
 // A script may leave out the names of the fields that the example has. Every application has the commands of `NETWORK`
 // and `MESSAGES`.
 commands! {
@@ -344,6 +346,8 @@ commands! {
         "restart": Restart { node } => "restart n1", "starts n1 again from its disk";
         "pause": Pause { node } => "pause n1", "pauses n1, which keeps its memory";
         "resume": Resume { node } => "resume n1", "lets n1 continue where it stopped";
+        "hold_timers": HOLD_TIMERS () => "hold_timers", "holds all election timers, so that only elect starts an election";
+        "release_timers": RELEASE_TIMERS () => "release_timers", "lets election timers fire again";
         "drain": Drain { node } => "drain n1", "takes n1 out of service: its leaderships and replicas move to other nodes";
         "undrain": Undrain { node } => "undrain n1", "lets n1 get leaderships and replicas again";
         "crash_placement": CrashPlacement {} => "crash_placement", "stops placement, which splits, merges and moves shards";
@@ -475,6 +479,7 @@ impl Command {
     /// All nodes that the command names.
     pub fn nodes(&self) -> Vec<NodeId> {
         match self {
+            _ if self.is_extra() => Vec::new(),
             Self::Cut(link) | Self::Hold(link) | Self::Release(link) | Self::HealLink(link) => {
                 vec![link.from, link.to]
             }

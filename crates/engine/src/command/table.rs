@@ -26,6 +26,19 @@ macro_rules! command {
     ($from:ident, $command:ident (rest)) => {
         Command::$command($from.rest()?)
     };
+    ($from:ident, $constant:ident ()) => {
+        Command::$constant
+    };
+}
+
+/// Matches one command, whatever its fields.
+macro_rules! pattern {
+    ($constant:ident ()) => {
+        Command::$constant
+    };
+    ($command:ident $fields:tt) => {
+        Command::$command { .. }
+    };
 }
 
 /// Defines the items that derive from the table. The code does not compile if a command is missing.
@@ -43,14 +56,14 @@ macro_rules! commands {
 
             /// Its name, as in scripts.
             pub fn name(&self) -> &'static str {
-                match self {
-                    $($(Self::$command { .. } => $name,)*)*
+                match *self {
+                    $($(table::pattern!($command $fields) => $name,)*)*
                 }
             }
 
             fn topic(&self) -> &'static str {
-                match self {
-                    $($(Self::$command { .. })|* => $topic,)*
+                match *self {
+                    $($(table::pattern!($command $fields))|* => $topic,)*
                 }
             }
 
@@ -64,4 +77,4 @@ macro_rules! commands {
     };
 }
 
-pub(super) use {command, commands};
+pub(super) use {command, commands, pattern};

@@ -98,9 +98,9 @@ struct Inner {
     tasks: RefCell<TaskTable>,
     timers: RefCell<Timers>,
     nodes: RefCell<NodeTable>,
-    /// For each replica, the number of election timeouts that OpenRaft has drawn.
+    /// For each replica, the number of election timeouts that OpenRaft has drawn, and the stream of the last one.
     #[cfg(feature = "openraft")]
-    election_draws: RefCell<BTreeMap<Owner, u64>>,
+    election_draws: RefCell<BTreeMap<Owner, (u64, Rng)>>,
     /// Chooses the next task if the order is [`WakeOrder::Seeded`].
     schedule: RefCell<Rng>,
     /// See [`Runtime::set_extension`].
@@ -382,9 +382,18 @@ impl Runtime {
     fn election_rng(&self) -> Rng {
         let owner = context::owner();
         let mut election_draws = self.0.election_draws.borrow_mut();
-        let count = election_draws.entry(owner).or_default();
-        *count += 1;
-        self.rng("campaign", &[owner.node.into(), owner.scope, *count])
+        let count = election_draws.get(&owner).map_or(0, |last| last.0) + 1;
+        let stream = self.rng("campaign", &[owner.node.into(), owner.scope, count]);
+        election_draws.insert(owner, (count, stream.clone()));
+        stream
+    }
+
+    /// The election timeout that a replica has drawn last from this range, as OpenRaft draws it.
+    #[cfg(feature = "openraft")]
+    #[doc(hidden)]
+    pub fn drawn_timeout_ms(&self, owner: Owner, (min, max): (u64, u64)) -> Option<u64> {
+        let mut stream = self.0.election_draws.borrow().get(&owner)?.1.clone();
+        Some(rand::RngExt::random_range(&mut stream, min..max))
     }
 
     /// Number of tasks of a node.

@@ -22,7 +22,7 @@ pub(super) fn request(newest: &Exchange, step: RequestStep) -> Sentence {
             "A client sends one request at a time, so it finishes the earlier ones first.",
         ),
         RequestStep::Late { has_begun } => {
-            let cause = if has_begun { "" } else { ", because an earlier request has no answer" };
+            let cause = if has_begun { "" } else { ", behind an earlier request" };
             Sentence::new(
                 Topic::Late,
                 format!("Client 1 is **still waiting** to {}{cause}.", task(newest)),

@@ -1,8 +1,8 @@
-//! The sentences of faults, elections and setbacks, and the background of scenarios.
+//! The sentences of faults and setbacks, and the background of scenarios.
 
 use super::{Sentence, clients};
 use crate::narrator::nodes::Nodes;
-use crate::narrator::step::{Background, DropStep, ElectionStep, Flight, Setback};
+use crate::narrator::step::{Background, DropStep, Flight, Setback};
 use crate::narrator::topic::Topic;
 use crate::phase::PhasePlan;
 use crate::stage::{Subject, Which};
@@ -11,66 +11,6 @@ use shardscope_core::id::{NodeId, ShardId};
 use shardscope_core::placement::{NodeState, RequestResult};
 use shardscope_core::raft::types::Entry;
 use shardscope_core::traffic::MessageKind;
-
-pub(super) fn election(shard: ShardId, step: &ElectionStep) -> Sentence {
-    match *step {
-        ElectionStep::Silence(nodes) => Sentence::new(
-            Topic::Silence,
-            format!("With **no heartbeat** in {shard}, {} to time out.", nodes.and("begins", "begin")),
-            "A follower cannot tell a dead leader from a slow one. It waits for the leader's lease to expire, and \
-             then for a random time, so that one follower is usually first. Until then, writes wait.",
-        )
-        .with_names(("Config::election_timeout_min", "Config::election_timeout_min"), "raft-election-timeout-ticks")
-        .shows(Subject::Log(shard)),
-        ElectionStep::HalfLost(node) => Sentence::new(
-            Topic::HalfLost,
-            format!("{shard} has **two voters** and needs both, so it stops while {node} is down."),
-            "A majority of two is two, so a second replica survives no more failures than one. Three voters survive \
-             one. Adding a voter needs a majority too, so the node has to come back first.",
-        )
-        .in_tikv("max-replicas")
-        .shows(Subject::Voters(shard)),
-        ElectionStep::PreVote(node) => Sentence::new(
-            Topic::PreVote,
-            format!("{node} **times out**, and asks whether the others would elect it."),
-            "This is a pre-vote, and changes no term. A replica says no if it has a newer log, or has heard from \
-             a leader recently.",
-        )
-        .in_tikv("MsgRequestPreVote")
-        .shows_in_flight(Subject::Log(shard))
-        .on([node]),
-        ElectionStep::Campaign { node, term } => Sentence::new(
-            Topic::Campaign,
-            format!("{node} starts term {term} as a **candidate**, and asks for votes."),
-            "Terms number the elections of a shard. The candidate votes for itself, and needs a majority.",
-        )
-        .with_names(("RaftNetworkV2::vote", "RaftNetworkV2::vote"), "MsgRequestVote")
-        .shows_in_flight(Subject::Votes(shard, node))
-        .on([node]),
-        ElectionStep::Vote { voter, candidate, is_granted } => Sentence::new(
-            Topic::Vote,
-            format!("{voter} **{}** for {candidate}.", if is_granted { "votes" } else { "does not vote" }),
-            "A replica saves its vote on disk before it answers. It refuses if it has a newer log, has already \
-             voted in this term, or has heard from a leader recently.",
-        )
-        .with_names(("Raft::vote", "Raft::vote"), "MsgRequestVoteResponse")
-        .shows(Subject::Votes(shard, candidate))
-        .on([voter]),
-        ElectionStep::Won(node) => Sentence::new(
-            Topic::Won,
-            format!("**{node}** has a majority of the votes, and now leads {shard}."),
-            "It commits an empty entry in its own term, and then takes writes. Waiting clients find it when they retry.",
-        )
-        .in_tikv("become_leader")
-        .shows(Subject::Votes(shard, node))
-        .on([node]),
-        ElectionStep::NotWon(node) => Sentence::new(
-            Topic::NotWon,
-            format!("{node} has **not** won an election in {shard}."),
-            "A candidate needs a majority. Voters refuse while they hear from a leader, or if their log is newer.",
-        ),
-    }
-}
 
 pub(super) fn divergence(
     shard: ShardId,
@@ -171,6 +111,22 @@ pub(super) fn background(step: Background) -> Sentence {
         .in_tikv("leader lease")
         .shows(voters)
         .on([node]),
+        Background::Separated(first, others, sides) => Sentence::new(
+            Topic::Separated,
+            match sides {
+                2 => format!("A **wall** separates {first} from {others}."),
+                _ => format!("**Walls** split the network into {sides} sides."),
+            },
+            "No message crosses a wall, and no node is told. Only a side with a majority of the voters can elect a \
+             leader, or commit an entry.",
+        )
+        .shows(Subject::Log(PhasePlan::PARENT)),
+        Background::Timers { are_held } => Sentence::new(
+            Topic::Timers,
+            if are_held { "The **timers are held**. A node times out only if you click its ring." } else { "The **timers run** again." },
+            "A follower's ring is its election timer. Each heartbeat refills it.",
+        )
+        .shows(Subject::Log(PhasePlan::PARENT)),
         Background::Healed => Sentence::new(
             Topic::Healed,
             "The links **work again**.",

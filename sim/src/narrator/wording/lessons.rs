@@ -12,7 +12,7 @@ use shardscope_core::runtime::{Time, nanos};
 use shardscope_runtime::time_text::span;
 
 /// In a lesson, a message is about halfway after this time, and no flush has ended yet.
-const HOLD: Hold = Hold::After(Duration::from_millis(1));
+pub(in crate::narrator) const HOLD: Hold = Hold::After(Duration::from_millis(1));
 
 pub(in crate::narrator) fn own(text: &str, details: &str, node: Option<NodeId>) -> Sentence {
     let name = node.map(|node| node.to_string()).unwrap_or_default();

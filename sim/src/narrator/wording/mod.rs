@@ -2,6 +2,7 @@
 
 mod changes;
 mod clients;
+mod elections;
 mod faults;
 mod lessons;
 mod phases;
@@ -15,7 +16,7 @@ use super::topic::Topic;
 use crate::stage::Subject;
 use crate::view::CaptionView;
 pub(super) use clients::{latency, throughput};
-pub(super) use lessons::{own, verdict};
+pub(super) use lessons::{HOLD, own, verdict};
 pub(super) use phases::{FIGURES, of_phase, script_waits};
 use shardscope_core::id::{NodeId, ShardId};
 use shardscope_core::raft::types::Entry;
@@ -39,6 +40,8 @@ pub(super) struct Sentence {
     /// The entries that are the subject. The logs may lose them.
     pub(super) entries: Vec<Entry>,
     pub(super) hold: Hold,
+    /// Whether a person who holds the timers may want to act at this very moment.
+    pub(super) is_decisive: bool,
 }
 
 /// When the picture of a sentence is clearest. The page shows the sentence, plays up to there, and then holds.
@@ -61,6 +64,7 @@ impl Sentence {
             subject: Some(Subject::Load),
             entries: Vec::new(),
             hold: Hold::After(Duration::ZERO),
+            is_decisive: false,
         }
     }
 
@@ -97,6 +101,10 @@ impl Sentence {
         Self { subject: Some(subject), ..self }
     }
 
+    fn decisive(self) -> Self {
+        Self { is_decisive: true, ..self }
+    }
+
     fn shows_in_flight(self, subject: Subject) -> Self {
         Self { hold: Hold::InFlight, ..self.shows(subject) }
     }
@@ -105,7 +113,8 @@ impl Sentence {
 pub(super) fn of(step: &Step) -> Sentence {
     match *step {
         Step::Phase(step) => of_phase(step),
-        Step::Election(shard, ref step) => faults::election(shard, step).about(shard),
+        Step::Election(shard, ref step) => elections::election(shard, step).about(shard),
+        Step::Takeover(shard, ref step) => elections::takeover(shard, step).about(shard),
         Step::Divergence { shard, node, ref entries, overwritten_by } => {
             faults::divergence(shard, node, entries, overwritten_by).about(shard)
         }

@@ -34,6 +34,13 @@ pub(super) fn write(shard: ShardId, entry: &Entry, step: WriteStep) -> Sentence 
         )
         .in_tikv("MsgAppendResponse")
         .shows(subject),
+        WriteStep::Minority { flushed, voters } => Sentence::new(
+            Topic::Minority,
+            format!("Only {flushed} of {voters} replicas have the entry. That is **no majority**."),
+            "The entry is not committed, so the client waits. It keeps retrying, and each retry adds an entry.",
+        )
+        .shows(subject)
+        .decisive(),
         WriteStep::Applied(node) => Sentence::new(
             Topic::Applied,
             format!("{node} learns that the entry is **committed**, applies it, and replies."),

@@ -40,7 +40,7 @@ pub(super) fn sides(cluster: &Cluster, shards: &[ShardId]) -> Vec<PartitionSide>
 }
 
 /// Two nodes are connected unless all traffic between them is cut, in both directions.
-fn connected_groups(cluster: &Cluster) -> Vec<Vec<u16>> {
+pub(crate) fn connected_groups(cluster: &Cluster) -> Vec<Vec<u16>> {
     let mut cuts = cluster.wire.link_views();
     cuts.retain(|link| link.cut && link.shard.is_none() && link.kind.is_none());
     let is_cut = |from, to| cuts.iter().any(|link| (link.from, link.to) == (from, to));

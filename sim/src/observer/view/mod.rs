@@ -8,12 +8,13 @@ use replicas::{log_views, placement_row, replica_views};
 
 use super::history::ClusterHistory;
 use crate::checker::Violation;
+use crate::cluster::Cluster;
 use crate::phase::PhasePlan;
 use crate::version::OPENRAFT_VERSION;
 use crate::view::{
-    CaptionView, ClientView, Handover, Interruption, KeySpaceView, LinkView, MessageView,
-    NodeStatus, NodeView, OriginView, PhaseView, ReplicaView, RoleView, RouteView, SafetyView,
-    ScenarioView, ShardView, SleepingRangeView, Statement, TrafficView, View,
+    CaptionView, ClientView, Handover, Interruption, KeySpaceView, LinkView, MessageView, NodeView,
+    OriginView, PhaseView, ReplicaView, RoleView, RouteView, SafetyView, ScenarioView, ShardView,
+    SleepingRangeView, Statement, TrafficView, View,
 };
 use shardscope_core::client::ClientStatus;
 use shardscope_core::id::{ClientId, NodeId, ReplicaAddress, ShardId};
@@ -118,25 +119,23 @@ impl ClusterHistory {
         let running = narration.phase.running;
         let is_missing = |id: &NodeId| snapshot.nodes.iter().any(|it| it.id == id.0 && !it.is_up());
         let awaited = PhasePlan::nodes(running).filter(|_| running > 0).find(is_missing);
-        self.view_with(snapshot, narration, awaited, summary, |_, _| false)
+        self.view_with(snapshot, narration, awaited, summary, None)
     }
 
-    /// The view of a cluster whose apply loops can be stuck. The running phase waits for the node `awaited`.
+    /// The same with the facts that only a `simulated` cluster has. The running phase waits for the node `awaited`.
     pub(super) fn view_with(
         &self,
         mut snapshot: ClusterSnapshot,
         narration: Narration,
         awaited: Option<NodeId>,
         summary: CheckerSummary,
-        has_stuck_snapshot: impl Fn(NodeId, ShardId) -> bool,
+        simulated: Option<&Cluster>,
     ) -> View {
         snapshot.shards = self.all_shards(snapshot.shards);
         self.hide_absorbed(&mut snapshot);
         let sleeping = sleeping_ranges::summarize(&mut snapshot);
         let (now, shards, replicas) = (snapshot.time, &snapshot.shards, &snapshot.replicas);
-        let is_up = |id: NodeId| {
-            snapshot.nodes.iter().any(|node| node.id == id.0 && node.status == NodeStatus::Up)
-        };
+        let is_up = |id: NodeId| snapshot.nodes.iter().any(|it| it.id == id.0 && it.is_up());
         let of = |shard| {
             let replicas = replicas.iter().map(|r| (r.address, r.raft.as_ref()));
             status::leader(replicas, shard, is_up)
@@ -146,7 +145,9 @@ impl ClusterHistory {
         let leader = |shard: ShardId| leaders.iter().find(|(s, _)| *s == shard).map(|(_, n)| *n);
         let interruptions = self.interruptions(now);
         let shard_view = |d: &Descriptor| ShardView {
-            stuck_snapshots: nodes_of(d, &has_stuck_snapshot),
+            stuck_snapshots: nodes_of(d, |node, shard| {
+                simulated.is_some_and(|it| it.has_stuck_snapshot(node, shard))
+            }),
             ..self.shard_view(d, leader(d.shard), &interruptions, now)
         };
         let mut view = View {
@@ -163,7 +164,7 @@ impl ClusterHistory {
                 heat: self.load.buckets(now),
             },
             shards: shards.iter().map(shard_view).collect(),
-            replicas: replica_views(&snapshot, &self.votes),
+            replicas: replica_views(&snapshot, &self.votes, simulated),
             clients: snapshot
                 .clients
                 .iter()

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use super::ClusterSnapshot;
+use crate::cluster::Cluster;
 use crate::view::{
     LogEntryKind, LogEntryView, LogView, NodeView, PlacementRow, ProgressView, ReplicaView,
     RoleView,
@@ -17,7 +18,11 @@ use shardscope_core::runtime::nanos;
 use shardscope_engine::history::VoteCounts;
 
 /// All live replicas, those on nodes that are down, and those destroyed a moment ago, by shard and node.
-pub(super) fn replica_views(snapshot: &ClusterSnapshot, votes: &VoteCounts) -> Vec<ReplicaView> {
+pub(super) fn replica_views(
+    snapshot: &ClusterSnapshot,
+    votes: &VoteCounts,
+    simulated: Option<&Cluster>,
+) -> Vec<ReplicaView> {
     let live = snapshot.replicas.iter().map(|r| (r.address, Shown::Live(r)));
     let mut shown: Vec<((u64, u16), Shown<'_>)> =
         live.map(|(address, shown)| (place(address), shown)).collect();
@@ -30,7 +35,7 @@ pub(super) fn replica_views(snapshot: &ClusterSnapshot, votes: &VoteCounts) -> V
     // Sorted before the views are made, because views are far larger.
     shown.sort_by_key(|(place, _)| *place);
     let view = |(_, shown): (_, Shown<'_>)| match shown {
-        Shown::Live(r) => replica_view(r, snapshot, votes),
+        Shown::Live(r) => replica_view(r, snapshot, votes, simulated),
         Shown::Asleep(r) => r.clone(),
         Shown::Destroyed(address) => ReplicaView::blank(address, RoleView::Tombstone),
     };
@@ -48,7 +53,12 @@ enum Shown<'a> {
     Destroyed(ReplicaAddress),
 }
 
-fn replica_view(r: &ReplicaStatus, snapshot: &ClusterSnapshot, votes: &VoteCounts) -> ReplicaView {
+fn replica_view(
+    r: &ReplicaStatus,
+    snapshot: &ClusterSnapshot,
+    votes: &VoteCounts,
+    simulated: Option<&Cluster>,
+) -> ReplicaView {
     let basic = ReplicaView::from(r);
     let (Some(raft), Some(d)) = (&r.raft, &r.descriptor) else { return basic };
     let peers = snapshot.replicas.iter().filter(|p| p.address.shard == r.address.shard);
@@ -59,9 +69,11 @@ fn replica_view(r: &ReplicaStatus, snapshot: &ClusterSnapshot, votes: &VoteCount
     let progress = |(replica, matched): &(ReplicaId, u64)| {
         Some(ProgressView { node: node_of(*replica)?, matched: *matched })
     };
+    let (shortest_ms, lease_ms) = snapshot.election_timeout_ms;
+    let drawn_ms = simulated.and_then(|it| it.drawn_timeout_ms(r.address.node, r.address.replica));
     ReplicaView {
         leader: raft.leader.and_then(node_of),
-        election_left_permille: time_left(r, d, raft, snapshot.election_timeout_ms),
+        election_left_permille: time_left(r, d, raft, (drawn_ms.unwrap_or(shortest_ms), lease_ms)),
         catch_up_permille: catch_up(raft, &peers),
         votes_granted: votes_granted(r, raft, &peers, &snapshot.nodes),
         votes_heard: votes.voters(r.address.node, r.address.shard),
@@ -101,20 +113,20 @@ fn votes_granted(
 /// The rest of a leader's lease, or of the time until a follower without a leader campaigns, in thousandths.
 ///
 /// OpenRaft's lease is the longest election timeout, counted from the last message that a quorum has
-/// acknowledged. A follower waits until the lease is over, and then for an election timeout.
+/// acknowledged. A follower waits until the lease is over, and then for the timeout that it has drawn.
 fn time_left(
     r: &ReplicaStatus,
     d: &Descriptor,
     raft: &RaftStatus,
-    (low, high): (u64, u64),
+    (timeout_ms, lease_ms): (u64, u64),
 ) -> Option<u32> {
     let (whole_ms, passed) = match raft.role {
         _ if r.is_asleep => return None,
         Role::Learner => return None,
         // A single voter needs no confirmation.
         Role::Leader if d.members.iter().filter(|m| m.voter).count() == 1 => return Some(1000),
-        Role::Leader => (high, r.since_quorum_ack),
-        Role::Follower | Role::Candidate => (high + low, r.since_leader_message),
+        Role::Leader => (lease_ms, r.since_quorum_ack),
+        Role::Follower | Role::Candidate => (lease_ms + timeout_ms, r.since_leader_message),
     };
     let whole = Duration::from_millis(whole_ms);
     let left = passed.map_or(Duration::ZERO, |passed| whole.saturating_sub(passed));

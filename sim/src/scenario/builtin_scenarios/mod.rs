@@ -19,6 +19,20 @@ macro_rules! stops {
     (@is_optional :) => { false };
 }
 
+/// The stops of a lesson: the runs that have it, the id of its caption, the pattern of its cue, and its words.
+macro_rules! lesson_stops {
+    ($($variant:ident $id:literal: $cue:pat => $words:expr,)*) => {
+        &[$(crate::narrator::Stop {
+            id: $id,
+            matches: |cue| matches!(cue, $cue),
+            is_optional: false,
+            variant: crate::narrator::Variant::$variant,
+            words: $words,
+        }),*]
+    };
+}
+
+mod classroom;
 mod faults;
 mod lessons;
 mod merge;
@@ -62,20 +76,31 @@ impl Scenario {
     }
 
     pub(crate) fn all() -> impl Iterator<Item = &'static Self> {
-        LESSONS.iter().map(|lesson| &lesson.scenario).chain(SCENARIOS)
+        LESSONS
+            .iter()
+            .map(|lesson| &lesson.scenario)
+            .chain([&classroom::CLASSROOM])
+            .chain(SCENARIOS)
     }
 
     /// The options of its run.
     #[must_use]
     pub fn options(&self, seed: u64) -> Options {
-        Options { seed, scenario: self.name.into(), ..(self.options)() }
+        Options { seed, ..(self.options)() }.with_scenario(self.name)
     }
 
     pub(crate) fn outline(&self, options: &Options) -> Outline {
         let other =
             if Lesson::rule_off(options).is_some() { Variant::With } else { Variant::Without };
         let stops = self.stops.iter().filter(|stop| stop.variant != other).collect();
-        Outline::new(self.script, stops, self.ending, self.about)
+        let mut predictions = Lesson::named(self.name).into_iter().flat_map(|it| it.predictions);
+        Outline::new(
+            self.script,
+            stops,
+            self.ending,
+            self.about,
+            predictions.find(|it| it.variant != other),
+        )
     }
 }
 
@@ -100,7 +125,7 @@ fn failures(impact: &Impact) -> String {
     }
 }
 
-/// The built-in scenarios that follow the lessons in the gallery. [`Scenario::named`] also finds the lessons.
+/// The built-in scenarios of the gallery. [`Scenario::named`] also finds the lessons and the classroom.
 pub const SCENARIOS: &[Scenario] = &[
     faults::LEADER_CRASH,
     faults::SPLIT_UNDER_LOAD,

@@ -3,27 +3,20 @@
 //! A script waits for fixed times where the two runs differ, so that both get the same requests and faults. Its last
 //! line changes nothing. That line is the cue of the verdict, also in a recording, which has only the commands.
 
-/// The stops of a lesson: the runs that have it, the id of its caption, the pattern of its cue, and its words.
-macro_rules! lesson_stops {
-    ($($variant:ident $id:literal: $cue:pat => $words:expr,)*) => {
-        &[$(crate::narrator::Stop {
-            id: $id,
-            matches: |cue| matches!(cue, $cue),
-            is_optional: false,
-            variant: crate::narrator::Variant::$variant,
-            words: $words,
-        }),*]
-    };
-}
-
+mod elections;
+mod logs;
+mod members;
 mod one_write;
 mod splits;
-mod voters;
 mod writes;
 
 use super::Scenario;
-use crate::narrator::{Commentary, Ending, LessonView, RuleView, Topic, Words};
-use crate::options::Options;
+use super::classroom::CLASSROOM;
+use crate::narrator::{
+    Claim, Commentary, Ending, Guess, LessonView, Prediction, RuleView, Topic, Words,
+};
+use crate::options::{ExtraOptions, Options};
+use crate::scenario::CourseUnit;
 use shardscope_core::id::NodeId;
 use shardscope_core::plant::Plant;
 
@@ -32,11 +25,15 @@ pub const LESSONS: &[Lesson] = &[
     one_write::ONE_WRITE,
     writes::MAJORITY,
     writes::FLUSH,
-    writes::READ,
     writes::SERIAL,
-    voters::THREE,
-    voters::PRE_VOTE,
-    voters::JOINT,
+    elections::RANDOM,
+    elections::VOTE,
+    elections::PRE_VOTE,
+    writes::READ,
+    logs::LOG_CHECK,
+    logs::OLD_TERM,
+    members::THREE,
+    members::JOINT,
     splits::ROUTE,
     splits::EPOCH,
     splits::ATOMIC,
@@ -50,6 +47,8 @@ const OFF: &str = "-off";
 pub struct Lesson {
     pub(super) scenario: Scenario,
     rule: Option<Rule>,
+    /// One for both runs, or one for each.
+    pub(super) predictions: &'static [Prediction],
     /// The topics of the narrator's sentences that link to it.
     explains: &'static [Topic],
 }
@@ -65,7 +64,8 @@ pub(crate) struct Rule {
 enum Switch {
     Plant(Plant),
     NoPreVote,
-    TwoVoters,
+    EqualTimeouts,
+    FourVoters,
 }
 
 impl Lesson {
@@ -86,8 +86,18 @@ impl Lesson {
             option: switch.line(),
             name_without: format!("{name}{OFF}"),
         });
-        let next = LESSONS.iter().skip_while(|it| it.scenario.name != name).nth(1);
-        LessonView { name, title, about, rule, next: next.map(Self::link) }
+        LessonView {
+            name,
+            title,
+            about,
+            rule,
+            next: CourseUnit::after(name).map(|it| (it.name, it.title)),
+        }
+    }
+
+    /// The options of the run without the rule, for the lesson and the seed of these options.
+    pub(crate) fn without_rule(options: &Options) -> Option<Options> {
+        Self::options_without_rule(&format!("{}{OFF}", options.scenario_name()), options.seed)
     }
 
     /// The rule that these options switch off. Outside its lesson, an ordinary option is only a setting.
@@ -96,31 +106,34 @@ impl Lesson {
             lesson.rule.as_ref().filter(|rule| match rule.switch {
                 Switch::Plant(plant) => options.plant == Some(plant),
                 setting => {
-                    lesson.scenario.name == options.scenario
+                    lesson.scenario.name == options.scenario_name()
                         && setting.apply(options.clone()) == *options
                 }
             })
         })
     }
 
-    /// Whether the run is a lesson, or lacks the rule of one.
+    /// Whether the run is a lesson or the classroom, or lacks the rule of a lesson.
     pub(crate) fn applies_to(options: &Options) -> bool {
-        Self::named(&options.scenario).is_some() || Self::rule_off(options).is_some()
+        options.scenario_name() == CLASSROOM.name
+            || Self::named(options.scenario_name()).is_some()
+            || Self::rule_off(options).is_some()
     }
 
     /// Adds the lesson of a run, and the links from its sentences to other lessons.
     pub(crate) fn annotate(commentary: &mut Commentary, options: &Options) {
-        commentary.lesson = Self::named(&options.scenario).map(Self::view);
+        commentary.lesson = Self::named(options.scenario_name()).map(Self::view);
         commentary.rule_off = Self::rule_off(options).map(|rule| rule.label);
         for step in &mut commentary.steps {
-            let mut others = LESSONS.iter().filter(|it| it.scenario.name != options.scenario);
+            let mut others =
+                LESSONS.iter().filter(|it| it.scenario.name != options.scenario_name());
             step.why = others
                 .find(|it| it.explains.iter().any(|topic| topic.name() == step.topic))
                 .map(Self::link);
         }
     }
 
-    fn named(name: &str) -> Option<&'static Self> {
+    pub(super) fn named(name: &str) -> Option<&'static Self> {
         LESSONS.iter().find(|lesson| lesson.scenario.name == name)
     }
 
@@ -134,7 +147,9 @@ impl Switch {
         match self {
             Self::Plant(plant) => Options { plant: Some(plant), ..options },
             Self::NoPreVote => Options { pre_vote: false, ..options },
-            Self::TwoVoters => Options { voters: 2, ..options },
+            // The upper bound is exclusive.
+            Self::EqualTimeouts => Options { election_timeout_ms: (1_199, 1_200), ..options },
+            Self::FourVoters => Options { voters: 4, ..options },
         }
     }
 
@@ -142,7 +157,8 @@ impl Switch {
         match self {
             Self::Plant(plant) => format!("option plant = {}", plant.name()),
             Self::NoPreVote => "option pre_vote = false".into(),
-            Self::TwoVoters => "option voters = 2".into(),
+            Self::EqualTimeouts => "option election_timeout_ms = 1199, 1200".into(),
+            Self::FourVoters => "option voters = 4".into(),
         }
     }
 }
@@ -151,7 +167,7 @@ const N1: NodeId = NodeId(1);
 const N3: NodeId = NodeId(3);
 
 /// What the scenarios of all lessons have in common.
-const COMMON: Scenario = Scenario {
+pub(super) const COMMON: Scenario = Scenario {
     name: "",
     title: "",
     about: "",
@@ -176,6 +192,26 @@ fn small_cluster() -> Options {
         flush_latency_ns: 2_000_000,
         ..Options::default()
     }
+}
+
+/// Five voters, whose leader can copy an old entry without its own.
+pub(super) fn one_entry_at_a_time() -> Options {
+    Options { nodes: 5, voters: 5, replace_after_ms: 0, ..small_cluster() }
+        .with_extra(ExtraOptions { entries_per_append: 1 })
+}
+
+const fn guess(
+    text: &'static str,
+    claim: Claim,
+    if_right: &'static str,
+    if_wrong: &'static str,
+) -> Guess {
+    Guess { text, claim, if_right, if_wrong }
+}
+
+/// An answer that neither run bears out.
+const fn trap(text: &'static str, claim: Claim, if_wrong: &'static str) -> Guess {
+    guess(text, claim, "", if_wrong)
 }
 
 /// The first stop of most lessons.

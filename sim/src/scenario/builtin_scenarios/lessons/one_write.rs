@@ -1,11 +1,12 @@
 //! The introduction: one write, a crash that it survives, and the queue with which the four phases begin.
 
-use super::{COMMON, Lesson, N3, Scenario, small_cluster};
+use super::{COMMON, Lesson, N3, Scenario, guess, small_cluster, trap};
 use crate::command::Command as C;
+use crate::narrator::Claim::{NoAnswer, Reads};
 use crate::narrator::Cue::{Command, Event, Step};
-use crate::narrator::Topic;
 use crate::narrator::Words::{OfStep, Own};
 use crate::narrator::step::{Step as S, WriteStep};
+use crate::narrator::{Prediction, Topic, Variant};
 use crate::options::Options;
 use shardscope_core::event::{EventKind as E, Role};
 
@@ -49,7 +50,7 @@ pub(super) const ONE_WRITE: Lesson = Lesson {
                  by a snapshot of the values, so that the log does not grow for ever.",
             ),
             Both "crash": Command(C::Crash { .. }) => Own(
-                "Now the leader **crashes**. Is the 10 safe?",
+                "Now the leader **crashes**.",
                 "A leader sends heartbeats five times a second. The followers notice its crash only because these \
                  stop.",
             ),
@@ -82,15 +83,28 @@ pub(super) const ONE_WRITE: Lesson = Lesson {
         ..COMMON
     },
     rule: None,
-    explains: &[
-        Topic::Hot,
-        Topic::ProposeSplit,
-        Topic::Leader,
-        Topic::Logged,
-        Topic::Applied,
-        Topic::Silence,
-        Topic::Campaign,
-        Topic::Vote,
-        Topic::Won,
-    ],
+    predictions: &[Prediction {
+        variant: Variant::Both,
+        stops: ("crash", "read"),
+        question: "The client will read key 3. What does it get?",
+        guesses: &[
+            trap(
+                "Nothing: the 10 has died with n1",
+                Reads(None),
+                "A majority had stored the 10 before the client was told “done”.",
+            ),
+            guess(
+                "10, from another node",
+                Reads(Some(10)),
+                "n2 and n3 have the entry, and are enough to elect a leader.",
+                "",
+            ),
+            trap(
+                "No answer, until n1 is back",
+                NoAnswer,
+                "Two of three nodes are a majority, so they elect a new leader.",
+            ),
+        ],
+    }],
+    explains: &[Topic::Hot, Topic::ProposeSplit, Topic::Leader, Topic::Logged, Topic::Applied],
 };

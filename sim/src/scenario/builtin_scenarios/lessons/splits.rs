@@ -1,11 +1,12 @@
 //! The lessons about the three traps of a split.
 
-use super::{COMMON, FIRST_WRITE, Lesson, N3, Rule, Scenario, Switch};
+use super::{COMMON, FIRST_WRITE, Lesson, N3, Rule, Scenario, Switch, guess, trap};
 use crate::command::Command as C;
+use crate::narrator::Claim::{NoAnswer, Reads};
 use crate::narrator::Cue::{Command, Event, Step};
-use crate::narrator::Topic;
 use crate::narrator::Words::{Own, Verdict};
 use crate::narrator::step::{Step as S, WriteStep};
+use crate::narrator::{Prediction, Topic, Variant};
 use shardscope_core::event::{EventKind as E, Role};
 use shardscope_core::plant::Plant;
 use shardscope_core::traffic::Endpoint;
@@ -59,6 +60,30 @@ pub(super) const ROUTE: Lesson = Lesson {
         instead: "The node reads the key in the shard that the client names, and checks neither that shard's epoch \
                   nor its range.",
     }),
+    predictions: &[Prediction {
+        variant: Variant::Both,
+        stops: ("read", "ending"),
+        question: "What does the client get?",
+        guesses: &[
+            guess(
+                "10",
+                Reads(Some(10)),
+                "shard_a refused the old epoch, and named the shard that has key 3.",
+                "shard_a answered for a key that it no longer has.",
+            ),
+            guess(
+                "Nothing: the key looks empty",
+                Reads(None),
+                "shard_a no longer has key 3, and answered all the same.",
+                "shard_a refused the old epoch, and the client asked shard_b.",
+            ),
+            trap(
+                "No answer",
+                NoAnswer,
+                "shard_a has a leader, so it replies, with a value or with a refusal.",
+            ),
+        ],
+    }],
     explains: &[Topic::StaleRoute],
 };
 
@@ -121,6 +146,30 @@ pub(super) const EPOCH: Lesson = Lesson {
         switch: Switch::Plant(Plant::NoEpochCheckAtApply),
         instead: "The epoch and the range are checked only when the request arrives.",
     }),
+    predictions: &[Prediction {
+        variant: Variant::Both,
+        stops: ("behind", "ending"),
+        question: "Both entries are applied. What does the client read then?",
+        guesses: &[
+            guess(
+                "20",
+                Reads(Some(20)),
+                "shard_a refused the write, so the client sent it to shard_b.",
+                "The 20 went into shard_a, but key 3 belongs to shard_b.",
+            ),
+            guess(
+                "10",
+                Reads(Some(10)),
+                "shard_b started with the 10, and the 20 went into shard_a.",
+                "shard_a refused the write, so the client sent it to shard_b.",
+            ),
+            trap(
+                "Nothing: the key is empty",
+                Reads(None),
+                "The split gave key 3 to shard_b together with its value.",
+            ),
+        ],
+    }],
     explains: &[Topic::ApplySplit],
 };
 
@@ -186,5 +235,29 @@ pub(super) const ATOMIC: Lesson = Lesson {
         switch: Switch::Plant(Plant::ChildNotInParentsBatch),
         instead: "The replica flushes the smaller shard_a first, and the new shard_b in a second write.",
     }),
+    predictions: &[Prediction {
+        variant: Variant::Both,
+        stops: ("split", "ending"),
+        question: "The power fails after one disk write. What does the client read then?",
+        guesses: &[
+            guess(
+                "10",
+                Reads(Some(10)),
+                "That one write had saved both shards.",
+                "That write had saved only shard_a, without key 3.",
+            ),
+            trap(
+                "Nothing: the key is empty",
+                Reads(None),
+                "shard_a refuses a key that it has given away.",
+            ),
+            guess(
+                "It gets no answer",
+                NoAnswer,
+                "shard_a has given key 3 away, and shard_b was never saved.",
+                "That one write had saved both shards, so shard_b answered.",
+            ),
+        ],
+    }],
     explains: &[Topic::Split],
 };

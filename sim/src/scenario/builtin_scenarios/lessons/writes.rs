@@ -1,11 +1,12 @@
 //! The lessons about the rules that protect a write and a read.
 
-use super::{COMMON, FIRST_WRITE, Lesson, N1, N3, Rule, Scenario, Switch};
+use super::{COMMON, FIRST_WRITE, Lesson, N1, N3, Rule, Scenario, Switch, guess, trap};
 use crate::command::Command as C;
+use crate::narrator::Claim::{NoAnswer, Reads};
 use crate::narrator::Cue::{Command, Event, Step};
-use crate::narrator::Topic;
-use crate::narrator::Words::{Own, Verdict};
+use crate::narrator::Words::{Own, Reworded, Verdict};
 use crate::narrator::step::{Step as S, WriteStep};
+use crate::narrator::{Prediction, Topic, Variant};
 use shardscope_core::event::{EventKind as E, Role};
 use shardscope_core::plant::Plant;
 use shardscope_core::traffic::Endpoint;
@@ -66,7 +67,27 @@ pub(super) const MAJORITY: Lesson = Lesson {
         switch: Switch::Plant(Plant::WriteAnsweredBeforeCommit),
         instead: "The leader proposes the entry, and replies at once.",
     }),
-    explains: &[Topic::Commit, Topic::Majority, Topic::Diverged, Topic::Overwritten],
+    predictions: &[Prediction {
+        variant: Variant::Both,
+        stops: ("crash", "ending"),
+        question: "The client reads key 3 later. What does it get?",
+        guesses: &[
+            guess(
+                "10: the 20 is lost",
+                Reads(Some(10)),
+                "The client had its “done”, so it never sent the 20 again.",
+                "The entry was lost, but the client had no answer yet, and sent it again.",
+            ),
+            guess(
+                "20",
+                Reads(Some(20)),
+                "The client had no answer yet, so it sent the 20 to the new leader.",
+                "The only copy died with n1, and the client had no reason to retry.",
+            ),
+            trap("No answer", NoAnswer, "n2 and n3 are a majority, and elected a leader."),
+        ],
+    }],
+    explains: &[Topic::Commit, Topic::Majority, Topic::Minority],
 };
 
 pub(super) const FLUSH: Lesson = Lesson {
@@ -134,6 +155,30 @@ pub(super) const FLUSH: Lesson = Lesson {
         switch: Switch::Plant(Plant::AcknowledgedBeforeFlush),
         instead: "The log store starts the flush, and reports at once that it is complete.",
     }),
+    predictions: &[Prediction {
+        variant: Variant::Both,
+        stops: ("power", "ending"),
+        question: "The nodes restart, and the client reads key 3. What does it get?",
+        guesses: &[
+            guess(
+                "20",
+                Reads(Some(20)),
+                "The client had no answer yet, so it sent the 20 again.",
+                "All three copies were only in memory, and the client had no reason to retry.",
+            ),
+            guess(
+                "10",
+                Reads(Some(10)),
+                "All three copies of the 20 were only in memory, although the client had its “done”.",
+                "The entry was lost, but the client had no answer yet, and sent it again.",
+            ),
+            trap(
+                "Nothing: the key is empty",
+                Reads(None),
+                "The 10 had been flushed long before the power failed.",
+            ),
+        ],
+    }],
     explains: &[Topic::Copied, Topic::Crash, Topic::Restart],
 };
 
@@ -175,6 +220,11 @@ pub(super) const READ: Lesson = Lesson {
                 "The client reads key 3, but reaches **only n1**, which now resumes.",
                 "n1 does not know that it has missed an election.",
             ),
+            With "check": Step(S::Confirming(..)) => Reworded(
+                "n1 first **asks** its followers whether it still leads. None hears it.",
+                "It sends a round of heartbeats, and needs a majority of answers. If they had arrived, the answers \
+                 would have told it of the newer term.",
+            ),
             With "refused": Event(E::MessageSent { from: Endpoint::Node(N1), to: Endpoint::Client(_), .. }) => Own(
                 "No follower confirms that n1 still leads, so it **refuses** the read.",
                 "This check is called ReadIndex. It needs one round of heartbeats, and no log entry. A follower can \
@@ -200,6 +250,30 @@ pub(super) const READ: Lesson = Lesson {
         switch: Switch::Plant(Plant::ReadWithoutReadIndex),
         instead: "A replica that believes it is the leader answers from its own data.",
     }),
+    predictions: &[Prediction {
+        variant: Variant::Both,
+        stops: ("read", "ending"),
+        question: "What does the client read?",
+        guesses: &[
+            guess(
+                "10, from n1",
+                Reads(Some(10)),
+                "n1 believed that it led, and answered from its own data.",
+                "n1 asked its followers first, and refused when none confirmed it.",
+            ),
+            guess(
+                "20, from the new leader",
+                Reads(Some(20)),
+                "n1 refused without a confirmation, so the client tried again later.",
+                "n1 answered at once, so the client had no reason to ask another node.",
+            ),
+            trap(
+                "It never gets an answer",
+                NoAnswer,
+                "The client keeps trying until a node that leads, or believes it does, answers.",
+            ),
+        ],
+    }],
     explains: &[Topic::Confirming, Topic::Isolated, Topic::StaleRead],
 };
 
@@ -252,5 +326,24 @@ pub(super) const SERIAL: Lesson = Lesson {
         switch: Switch::Plant(Plant::RetryAppliedAgain),
         instead: "A replica applies every write in its log, without comparing the numbers.",
     }),
+    predictions: &[Prediction {
+        variant: Variant::Both,
+        stops: ("late", "ending"),
+        question: "The client reads key 3 next. What does it get?",
+        guesses: &[
+            guess(
+                "10: the last entry wins",
+                Reads(Some(10)),
+                "The replicas applied every entry in order, the late #1 too.",
+                "The replicas had applied #2, so they skipped the late #1.",
+            ),
+            guess(
+                "20: the last request wins",
+                Reads(Some(20)),
+                "The replicas had applied #2, so they skipped the late #1.",
+                "Raft only orders the entries, and the late #1 came last.",
+            ),
+        ],
+    }],
     explains: &[Topic::Written],
 };

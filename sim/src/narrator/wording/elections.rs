@@ -1,0 +1,164 @@
+//! The sentences of an election, and of what it does to the old leader and to the logs.
+
+use super::Sentence;
+use crate::narrator::step::{ElectionStep, TakeoverStep};
+use crate::narrator::topic::Topic;
+use crate::stage::{NoVote, Subject, Which};
+use shardscope_core::id::{NodeId, ShardId};
+
+pub(super) fn election(shard: ShardId, step: &ElectionStep) -> Sentence {
+    match *step {
+        ElectionStep::Silence(nodes) => Sentence::new(
+            Topic::Silence,
+            format!("With **no heartbeat** in {shard}, {} to time out.", nodes.and("begins", "begin")),
+            "A follower cannot tell a dead leader from a slow one. It waits for the leader's lease to expire, and \
+             then for a random time, so that one follower is usually first. Until then, writes wait.",
+        )
+        .with_names(("Config::election_timeout_min", "Config::election_timeout_min"), "raft-election-timeout-ticks")
+        .shows(Subject::Log(shard)),
+        ElectionStep::Held(nodes) => Sentence::new(
+            Topic::Held,
+            format!("{} no leader. **Click a timer** to start an election.", nodes.and("hears", "hear")),
+            "The timers are held, so no node times out by itself. Until one does and wins, writes wait.",
+        )
+        .shows(Subject::Log(shard)),
+        ElectionStep::HalfLost(node) => Sentence::new(
+            Topic::HalfLost,
+            format!("{shard} has **two voters** and needs both, so it stops while {node} is down."),
+            "A majority of two is two, so a second replica survives no more failures than one. Three voters survive \
+             one. Adding a voter needs a majority too, so the node has to come back first.",
+        )
+        .in_tikv("max-replicas")
+        .shows(Subject::Voters(shard)),
+        ElectionStep::PreVote(node) => Sentence::new(
+            Topic::PreVote,
+            format!("{node} **times out**, and asks whether the others would elect it."),
+            "This is a pre-vote, and changes no term. A replica says no if it has a newer log, or has heard from \
+             a leader recently.",
+        )
+        .in_tikv("MsgRequestPreVote")
+        .shows_in_flight(Subject::Log(shard))
+        .on([node]),
+        ElectionStep::Campaign { node, term } => Sentence::new(
+            Topic::Campaign,
+            format!("{node} starts term {term} as a **candidate**, and asks for votes."),
+            "Terms number the elections of a shard. The candidate votes for itself, and needs a majority.",
+        )
+        .with_names(("RaftNetworkV2::vote", "RaftNetworkV2::vote"), "MsgRequestVote")
+        .shows_in_flight(Subject::Votes(shard, node))
+        .on([node]),
+        ElectionStep::Vote { voter, candidate, refusal } => {
+            vote(voter, candidate, refusal).shows(Subject::Votes(shard, candidate))
+        }
+        ElectionStep::SplitVote(nodes, term) => Sentence::new(
+            Topic::SplitVote,
+            format!("A **split vote**: {nodes} each lack a majority in term {term}."),
+            "Each voter has one vote in a term, so this term has no leader. A candidate must time out again, and \
+             start the next one.",
+        )
+        .shows(nodes.iter().last().map_or(Subject::Log(shard), |node| Subject::Votes(shard, node)))
+        .decisive(),
+        ElectionStep::Won(node) => Sentence::new(
+            Topic::Won,
+            format!("**{node}** has a majority of the votes, and now leads {shard}."),
+            "It appends an empty entry of its own term, and sends it to the followers at once. Waiting clients find it \
+             when they retry.",
+        )
+        .in_tikv("become_leader")
+        .shows(Subject::Votes(shard, node))
+        .on([node])
+        .decisive(),
+        ElectionStep::NotWon { node, is_held } => not_won(node, shard, is_held),
+    }
+}
+
+fn vote(voter: NodeId, candidate: NodeId, refusal: Option<NoVote>) -> Sentence {
+    let say = match refusal {
+        None => format!("{voter} **votes** for {candidate}."),
+        Some(why) => {
+            format!("{voter} does **not vote** for {candidate}, because {}.", why.words()[0])
+        }
+    };
+    let more = match refusal {
+        None
+        | Some(NoVote::VotedFor(_) | NoVote::IsCandidate | NoVote::LaterTerm | NoVote::NotAsked) => {
+            "A replica votes once in a term, and saves that vote on disk before it answers."
+        }
+        Some(NoVote::Adopted(_)) => {
+            "In OpenRaft, a leader that learns of a vote in a newer term stores that vote as its own."
+        }
+        Some(NoVote::NewerLog) => {
+            "The log whose last entry has the higher term is newer. If the terms are equal, the longer one is."
+        }
+        Some(NoVote::Leads | NoVote::HearsLeader | NoVote::AwaitsLeader) => {
+            "For one election timeout after its leader's last message, a replica votes for no other node. \
+             That promise is the leader's lease."
+        }
+    };
+    Sentence::new(Topic::Vote, say, more)
+        .with_names(("Raft::vote", "Raft::vote"), "MsgRequestVoteResponse")
+        .on([voter])
+}
+
+fn not_won(node: NodeId, shard: ShardId, is_held: bool) -> Sentence {
+    let say = match is_held {
+        true => format!("{node} has **not** won. Click a timer to try the next term."),
+        false => format!("{node} has **not** won an election in {shard}."),
+    };
+    let more = "A candidate needs the votes of a majority, its own included. It can try again in the next term.";
+    Sentence::new(Topic::NotWon, say, more).shows(Subject::Votes(shard, node)).decisive()
+}
+
+pub(super) fn takeover(shard: ShardId, step: &TakeoverStep) -> Sentence {
+    match *step {
+        TakeoverStep::SteppedDown(node) => Sentence::new(
+            Topic::SteppedDown,
+            format!("No majority answers {node} any more, so it **steps down**."),
+            "It could commit nothing. As long as it sent heartbeats, the followers that hear it would vote for no \
+             other node.",
+        )
+        .in_tikv("check_quorum")
+        .shows(Subject::Log(shard))
+        .on([node]),
+        TakeoverStep::Deposed(node, term) => Sentence::new(
+            Topic::Deposed,
+            format!("{node} learns of term {term}, and is **no longer the leader**."),
+            "A node that sees a higher term must assume that it has missed an election.",
+        )
+        .in_tikv("become_follower")
+        .shows(Subject::Log(shard))
+        .on([node]),
+        TakeoverStep::OldEntry { ref entry, flushed, voters } => Sentence {
+            entries: vec![entry.clone()],
+            ..Sentence::new(
+                Topic::OldEntry,
+                format!("{flushed} of {voters} have entry {}. It is from an older term, so it is **not committed**.", entry.log_id.index),
+                "A node whose last entry has a newer term could still win, and overwrite it (figure 8 of the Raft \
+                 paper). It is safe once a majority also has an entry of the leader's own term.",
+            )
+            .shows(Subject::Entry(shard, Which::At(entry.log_id.index)))
+            .decisive()
+        },
+        TakeoverStep::FirstCommit(node, index) => Sentence::new(
+            Topic::FirstCommit,
+            format!("{node} commits its **empty entry**, and with it all earlier ones."),
+            "A leader commits by counting only entries of its own term. So it appends one at once, even if no client \
+             writes.",
+        )
+        .shows(Subject::Entry(shard, Which::At(index)))
+        .on([node]),
+        TakeoverStep::Overwritten(node, ref entry) => Sentence {
+            entries: vec![entry.clone()],
+            ..Sentence::new(
+                Topic::Repaired,
+                format!("{node} **replaces** its entry {} of term {} with that of the leader.", entry.log_id.index, entry.log_id.leader_id.term),
+                "The leader finds the last entry that both logs share. The follower deletes what it has after that, \
+                 and takes the leader's entries.",
+            )
+            .with_names(("RaftLogStorage::truncate_after", "RaftLogStorage::truncate_after"), "")
+            .shows(Subject::Divergence(shard, node))
+            .on([node])
+            .decisive()
+        },
+    }
+}
