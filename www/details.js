@@ -2,9 +2,11 @@
 // dialogs, and files. controls/dialogs.js loads it.
 
 import { wireAssertions } from './controls/assertions.js';
+import { Course } from './controls/course.js';
 import { wireEmbedding } from './controls/embedding.js';
 import { wireFiles } from './controls/files.js';
 import { createGallery } from './controls/gallery.js';
+import { Handles } from './controls/handles.js';
 import { LessonLine } from './controls/lesson-line.js';
 import { wireLoad } from './controls/load.js';
 import { wireScriptActions } from './controls/script-actions.js';
@@ -25,6 +27,8 @@ import { Inspector } from './view/inspector.js';
 import { fillLegend } from './view/legend.js';
 import { Logs } from './view/logs.js';
 import { Numbers } from './view/numbers.js';
+import { Prediction } from './view/prediction.js';
+import { RelatedQuestions } from './view/questions.js';
 import { ReportPanel } from './view/report.js';
 import { SequenceDiagram } from './view/sequence.js';
 
@@ -39,17 +43,21 @@ import { SequenceDiagram } from './view/sequence.js';
  * @param {Session} session
  * @param {Address} address
  * @param {CaptionSteps} captions
+ * @param {import('./view/scene.js').Scene} scene
  */
-export function createDetails(store, session, address, captions) {
+export function createDetails(store, session, address, captions, scene) {
   fillLegend();
   fillGlossary();
   wireHints();
   const explanation = new Explanation(store, session, captions);
+  const course = isLive() || isOwnApplication() ? null : new Course(store, session, address);
   /** These follow the headline, so they are drawn in every frame. */
   const story = [
     new Exhibit(explanation, session),
     explanation,
-    new LessonLine(store, session, address),
+    new LessonLine(store, session, address, course),
+    new Prediction(store, session, captions),
+    new Handles(store, session, scene),
     new Goal(session),
   ];
   /** @type {Part[]} */
@@ -59,6 +67,8 @@ export function createDetails(store, session, address, captions) {
     new Numbers(),
     new Events(session),
     new About(),
+    new RelatedQuestions(),
+    ...(course ? [course] : []),
   ];
   // All others need a simulated run.
   if (isLive()) return { story, parts, dialogs: null };
@@ -74,7 +84,8 @@ export function createDetails(store, session, address, captions) {
   wireEmbedding(store, address);
   wireScriptActions(store, session);
   const dialogs = {
-    gallery: createGallery(store, session, address),
+    course,
+    gallery: createGallery(store, session, address, course),
     share: createShareSheet(store, address),
     files: wireFiles(store, session, isOwnApplication() ? null : wireAssertions(session)),
   };

@@ -6,15 +6,18 @@ import { isCatchingUp, lacksQuorum } from './view/headline.js';
 
 /** How long the run plays after a fault, in virtual time: after the recovery, and at most if there is none. */
 const [EFFECT_SHOWN_NS, RECOVERY_MAX_NS] = [1e9, 12e9];
+/** With held timers: until followers notice that heartbeats have stopped, or have resumed. */
+const HELD_SHOWN_NS = 7e8;
 
 /**
  * Whether a fault has stopped writes, and the cluster may still recover by itself. Without a quorum it cannot, and the
- * run plays only until the figures show that.
+ * run plays only until the figures show that. With held timers, it cannot either.
  * @param {Incident} fault
  * @param {State} state
  */
 export function awaitsRecovery({ atNs, affectedKeys, recoveredAfterNs }, state) {
   const endNs = atNs + (lacksQuorum(state) ? EFFECT_SHOWN_NS : RECOVERY_MAX_NS);
+  if (state.commentary?.holdsTimers) return false;
   return affectedKeys !== null && recoveredAfterNs === null && (state.view?.timeNs ?? 0) <= endNs;
 }
 
@@ -26,6 +29,11 @@ export function awaitsRecovery({ atNs, affectedKeys, recoveredAfterNs }, state) 
 export function hasShownEffect(state, fromNs) {
   const { timeNs = 0, incidents = [], shards = [] } = state.view ?? {};
   const { owesAnswer, awaitedNode } = state.commentary ?? {};
+  // With held timers, nothing more happens once all nodes have started.
+  if (state.commentary?.holdsTimers && !state.view?.phase.running)
+    return (
+      timeNs > fromNs + (state.sceneDetails?.starting.length ? RECOVERY_MAX_NS : HELD_SHOWN_NS)
+    );
   const isInPhase = state.view?.phase.running && awaitedNode === null;
   const isBusy = owesAnswer || isInPhase || isCatchingUp(state);
   const isShown = (/** @type {Incident} */ fault) =>

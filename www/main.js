@@ -232,7 +232,7 @@ async function main() {
   const lecture = embedded ? null : wireLecture(store);
   if (lecture) drawn.unshift(lecture);
   const loop = new Loop(store, session, client, drawn, read);
-  const dialogs = new Dialogs(store, session, addressBar, captions, loop);
+  const dialogs = new Dialogs(store, session, addressBar, captions, scene, loop);
   wirePlayback(store, session, dialogs, addressBar);
   const leave = () => {
     const explanation = /** @type {HTMLDialogElement} */ (byId('explain-dialog'));

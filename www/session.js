@@ -9,6 +9,7 @@ import { selectionFor } from './selection.js';
 import { NEWEST_CAPTION } from './state.js';
 import { failureKindOf, runTest } from './verdict.js';
 import { ownCutOf } from './view/cut.js';
+import { headlineOf } from './view/headline.js';
 import { continuationOf } from './view/next-action.js';
 
 /** @import { Caller } from './engine/client.js' */
@@ -46,6 +47,10 @@ const REQUESTS = [
 /** @type {Command['type'][]} */
 const ON_MESSAGES = ['delay_message', 'duplicate_message', 'release_message'];
 
+/** The faults that leave the run at a decisive moment, so that the user can combine them. */
+/** @type {Command['type'][]} */
+const AT_ONCE = ['crash', 'separate', 'isolate', 'pause'];
+
 export class Session {
   /**
    * @param {Store} store
@@ -64,6 +69,8 @@ export class Session {
     this.targetPhase = 0;
     /** @type {Goal | null} `null` after a pause */
     this.goal = null;
+    /** Whether the user goes from sentence to sentence, instead of letting the run play. */
+    this.isStepping = false;
     this.isPolling = false;
     /** The virtual time for which the waiting cluster has yet to serve. */
     this.owedNs = 0;
@@ -274,7 +281,8 @@ export class Session {
    */
   submitAndShow(command) {
     return this.#inThisRun(async () => {
-      if (!(await this.#submit(command))) return;
+      const stays = this.#staysPaused(command);
+      if (!(await this.#submit(command)) || stays) return;
       const goesOn = this.targetPhase > 0 || this.goal === ENDLESS || this.goal?.until === 'effect';
       if (!this.store.state.playing || !goesOn) await this.#play(this.#toEffect());
     });
@@ -286,14 +294,28 @@ export class Session {
    */
   submitAndAnswer(command) {
     return this.#inThisRun(async () => {
-      if (!(await this.#submit(command))) return;
+      const stays = this.#staysPaused(command);
+      if (!(await this.#submit(command)) || stays) return;
       const { commentary, playing } = this.store.state;
       const isUntold = command.type === 'drop_message' && !commentary?.owesAnswer;
-      if ((playing && this.goal !== TO_ANSWER) || ON_MESSAGES.includes(command.type) || isUntold)
-        return;
+      const goesOn = playing && this.goal !== TO_ANSWER && !commentary?.holdsTimers;
+      if (goesOn || ON_MESSAGES.includes(command.type) || isUntold) return;
       const hasAnswer = commentary && REQUESTS.includes(command.type);
       await this.#play(hasAnswer ? TO_ANSWER : this.#toEffect());
     });
+  }
+
+  /** @param {Command} command */
+  #staysPaused({ type }) {
+    const { state } = this.store;
+    const isDecisive =
+      !state.playing && state.commentary?.holdsTimers && headlineOf(state)?.awaitsReader;
+    return isDecisive && AT_ONCE.includes(type);
+  }
+
+  /** Leaves the script of a lesson at this moment, and holds the timers. */
+  takeOver() {
+    return this.#whilePaused('takeOver');
   }
 
   /** Plays until the effect of the earlier commands has been shown. */
@@ -559,7 +581,7 @@ export class Session {
 
   /**
    * Pauses, makes a call, and shows the answer.
-   * @template {'branchWithSeed' | 'undo' | 'openBranch'} Name
+   * @template {'branchWithSeed' | 'takeOver' | 'undo' | 'openBranch'} Name
    * @param {Name} name
    * @param {Parameters<Calls[Name]>} args
    */
@@ -612,7 +634,7 @@ export class Session {
    * @param {boolean} [stopsAtSentence]
    */
   async #play(goal, stopsAtSentence = false) {
-    this.goal = goal;
+    [this.goal, this.isStepping] = [goal, stopsAtSentence];
     const end = goal.until === 'effect' ? 'pause' : goal.until;
     if (end !== 'phaseEnd') this.targetPhase = 0;
     this.store.set({ caption: NEWEST_CAPTION, isWaiting: false });
@@ -630,6 +652,7 @@ export class Session {
    * @param {boolean} [goesOn] see `seek`
    */
   async #seek(timeNs, goesOn = false) {
+    this.isStepping = true;
     await this.#pause();
     await this.#show(this.client.call('seek', timeNs, goesOn));
   }

@@ -113,6 +113,7 @@ function emptyRun() {
     cutKey: null,
     dragged: null,
     verdict: null,
+    guess: null,
     logShard: 0,
     caption: NEWEST_CAPTION,
     seenCaptions: [],

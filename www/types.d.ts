@@ -276,6 +276,8 @@ export interface RunState {
   dragged: Piece | null;
   /** The last test of a challenge. */
   verdict: Verdict | null;
+  /** The answer that the reader has chosen for the question of the lesson. */
+  guess: number | null;
   /** The shard whose log is shown; 0 for the last one. */
   logShard: number;
   /** The caption that the user went back to, and the newest one at that time. '' for none: the headline is then the newest. */

@@ -4,19 +4,20 @@
 import { isOwnApplication } from '../engine/embedded.js';
 import { layoutOf } from '../moves.js';
 import { shardOf } from '../selection.js';
+import { buildWall, crossWall, sidesOf } from '../sides.js';
 
 /** @import { Command, Link, Node, Replica, SceneDetails, Selection, Shard, View } from '../types.d.ts' */
 
 /** The ids of the selection; 0 for those that do not apply. A link goes from `node` to the node `id`. */
 /** @typedef {{ id: number, node: number, shard: number, key: number }} Target */
 /** What the view knows about the selection. */
-/** @typedef {{ view: View, node?: Node, replica?: Replica, shard?: Shard, link?: Link, isDraining?: boolean, layout: ReturnType<typeof layoutOf> }} Facts */
+/** @typedef {{ view: View, node?: Node, replica?: Replica, shard?: Shard, link?: Link, isDraining?: boolean, sides: number[][], layout: ReturnType<typeof layoutOf> }} Facts */
 /**
  * A button. It is disabled if there is an obstacle.
  * @typedef {[
  *   label: string,
  *   title: string,
- *   command: (target: Target, facts: Facts) => Command,
+ *   commands: (target: Target, facts: Facts) => Command | Command[],
  *   obstacle?: (facts: Facts, target: Target) => string | false | undefined,
  * ]} Button
  */
@@ -96,6 +97,24 @@ const ACTIONS = {
       ({ node }) => ({ type: 'isolate', node }),
       ({ node }) => node?.isolated && `${node.name} is already isolated`,
     ],
+    toggle(
+      ({ sides }) => sides.length > 1,
+      [
+        'Wall',
+        'Split the network to the right of the node',
+        ({ node }, { sides }) => buildWall(sides.flat(), node),
+        ({ sides }, { node }) => sides.flat().at(-1) === node && 'No node stands to its right',
+      ],
+      [
+        'Cross the wall',
+        'Put the node on the other side',
+        ({ node }, { sides }) => {
+          const isAlone =
+            sides.length === 2 && sides.some((it) => it.length === 1 && it[0] === node);
+          return [{ type: 'heal_node', node }, ...(isAlone ? [] : [crossWall(sides, node)])];
+        },
+      ],
+    ),
     [
       'Heal',
       'End the faults of all links',
@@ -362,13 +381,16 @@ export function buttonsFor(view, selection, details) {
     layout: layoutOf(shard, details),
     link: view.links.find((l) => l.from === node && l.to === id),
     isDraining: details?.draining.includes(node),
+    sides: sidesOf(view, details),
   };
   const isDeleted = kind === 'replica' && facts.replica?.role === 'tombstone';
   return (kind === 'shard' && !shard ? [] : ACTIONS[isDeleted ? 'place' : kind]).map((action) => {
     const { isOn, begin, end } = 'isOn' in action ? action : toggle(() => false, action, action);
-    const [label, title, command, obstacle] = isOn(facts) ? end : begin;
+    const [label, title, commands, obstacle] = isOn(facts) ? end : begin;
     const reason = obstacle?.(facts, target) || '';
-    return { id: begin[0], label, title, command: command(target, facts), reason };
+    const all = [commands(target, facts)].flat();
+    const command = /** @type {Command} */ (all.pop());
+    return { id: begin[0], label, title, before: all, command, reason };
   });
 }
 

@@ -8,6 +8,7 @@ import { ONLY_SIMULATED } from '../engine/live.js';
 /** @import { Loop } from '../loop.js' */
 /** @import { Session } from '../session.js' */
 /** @import { Store } from '../state.js' */
+/** @import { Scene } from '../view/scene.js' */
 /** @import { Address } from './address.js' */
 /** @import { CaptionSteps } from './captions.js' */
 
@@ -21,19 +22,24 @@ export class Dialogs {
    * @param {Session} session
    * @param {Address} address
    * @param {CaptionSteps} captions
+   * @param {Scene} scene
    * @param {Loop} loop gets the panels
    */
-  constructor(store, session, address, captions, loop) {
+  constructor(store, session, address, captions, scene, loop) {
     this.store = store;
     this.session = session;
     this.address = address;
     this.captions = captions;
+    this.scene = scene;
     this.loop = loop;
     /** @type {Promise<LoadedDialogs | null | undefined> | null} */
     this.loaded = null;
     const share = () => this.#open(({ share }) => share.open());
     buttonById('share').addEventListener('click', share);
     buttonById('gallery').addEventListener('click', () => this.openGallery());
+    buttonById('course').addEventListener('click', () =>
+      this.#open(({ course }) => course?.open()),
+    );
     buttonById('digest').addEventListener('click', () =>
       this.#open(({ share }) => share.copyDigest()),
     );
@@ -80,8 +86,8 @@ export class Dialogs {
 
   async #createDetails() {
     const { createDetails } = await import('../details.js');
-    const { store, session, address, captions } = this;
-    const { story, parts, dialogs } = createDetails(store, session, address, captions);
+    const { store, session, address, captions, scene } = this;
+    const { story, parts, dialogs } = createDetails(store, session, address, captions, scene);
     this.loop.scene.push(...story);
     this.loop.panels.push(...parts);
     // Draws whatever the user opened during loading.

@@ -1,18 +1,16 @@
-// The gallery: the lessons as a course, and the other scenarios as links with a picture of what happens.
+// The gallery: the scenarios as links with a picture of what happens, below those to the course and the classroom.
 // Following such a link, here or from elsewhere, runs the scenario.
 
 import { byId } from '../dom.js';
-import { isOwnApplication } from '../engine/embedded.js';
 import { span } from '../format.js';
 import { html, nothing, render } from '../vendor/lit-html.js';
 import { OUTCOMES } from '../view/outcomes.js';
-import { QUESTIONS } from '../view/questions.js';
 import { drawThumbnail, durationOf } from '../view/thumbnail.js';
 import { OwnGallery } from './own-gallery.js';
 
 /** @import { Session } from '../session.js' */
 /** @import { Store } from '../state.js' */
-/** @import { Lesson, Scenario } from '../types.d.ts' */
+/** @import { Scenario } from '../types.d.ts' */
 
 /** The prefix of a URL fragment that names a scenario. */
 const PREFIX = '#scenario=';
@@ -41,8 +39,9 @@ const CARD_WIDTH = 256;
  * @param {Store} store
  * @param {Session} session
  * @param {import('./address.js').Address} address
+ * @param {import('./course.js').Course | null} course
  */
-export function createGallery(store, session, address) {
+export function createGallery(store, session, address, course) {
   const dialog = /** @type {HTMLDialogElement} */ (byId('gallery-dialog'));
   /** @type {Scenario[]} */
   let scenarios = [];
@@ -63,25 +62,16 @@ export function createGallery(store, session, address) {
         drawCard(scenario, scenario.name === current, follow);
       return html`<h3>${title}</h3><ul class="gallery">${group.map(card)}</ul>`;
     });
-    const course = (isOwnApplication() ? [] : await session.query('lessons')).map((it) =>
-      drawLesson(it, it.name === current, follow),
-    );
-    const lessons = html`<h3>Lessons: switch a rule off, and see why it exists</h3><ol class="course">${course}</ol>`;
-    const challenges = (isOwnApplication() ? [] : await session.query('challenges')).map(
-      ({ name, title, goal }) =>
-        drawLesson({ name, title, about: goal.replaceAll('**', '') }, name === current, follow),
-    );
-    const yourTurn = html`<h3>Your turn: three challenges</h3><ol class="course challenges">${challenges}</ol>`;
+    const openCourse = () => {
+      dialog.close();
+      course?.open();
+    };
+    const ways = html`<p class="row ways">
+      <button type="button" @click=${openCourse}>Lessons and challenges: the course</button>
+      <a id="scenario=classroom" href="${PREFIX}classroom" @click=${follow}>The classroom: stage your own run</a>
+    </p>`;
     const key = html`<p class="soft gallery-key">In the pictures, time runs to the right and keys from top to bottom, with the node that leads them. <b class="bad">Red</b> keys are unavailable for writes.</p>`;
-    render(
-      [
-        await own.draw(),
-        course.length > 0 ? [lessons, drawQuestions(follow), yourTurn] : nothing,
-        ...groups,
-        key,
-      ],
-      byId('gallery-list'),
-    );
+    render([await own.draw(), course ? ways : nothing, ...groups, key], byId('gallery-list'));
   };
   const own = new OwnGallery(store, session, dialog, draw);
   const open = async () => {
@@ -113,24 +103,4 @@ function drawCard(scenario, isCurrent, follow) {
       <b>${title}</b><span class="figure">${figure}</span><span>${about}</span>
     </a>
   </li>`;
-}
-
-/**
- * @param {Pick<Lesson, 'name' | 'title' | 'about'>} lesson
- * @param {boolean} isCurrent
- * @param {(event: MouseEvent) => void} follow
- */
-function drawLesson({ name, title, about }, isCurrent, follow) {
-  return html`<li id=${PREFIX.slice(1) + name}>
-    <a href=${PREFIX + name} title=${about} aria-current=${isCurrent ? 'true' : nothing} @click=${follow}>${title}</a>
-  </li>`;
-}
-
-/** @param {(event: MouseEvent) => void} follow */
-function drawQuestions(follow) {
-  const items = QUESTIONS.map(([question, answer, name]) => {
-    const link = html`<a href=${PREFIX + name} @click=${follow}>See a related run</a>`;
-    return html`<div><dt>${question}</dt><dd>${answer} ${name ? link : nothing}</dd></div>`;
-  });
-  return html`<details class="questions"><summary>Short answers to other questions</summary><dl>${items}</dl></details>`;
 }

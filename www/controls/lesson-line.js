@@ -1,9 +1,10 @@
-// The line below the headline: the link from a sentence to its lesson, the way back, and the switch of a lesson's rule.
+// The line below the headline: the link from a sentence to its lesson, the way back, the switch of a lesson's rule, and
+// the way on.
 
 import { byId } from '../dom.js';
 import { html, nothing, render } from '../vendor/lit-html.js';
 import { ENDING, FIRST_VIEW, headlineOf } from '../view/headline.js';
-import { FIRST_CHALLENGE } from '../view/next-action.js';
+import { FIRST_CHALLENGE, isClassroom } from '../view/next-action.js';
 
 /** @import { Session } from '../session.js' */
 /** @import { Store } from '../state.js' */
@@ -15,8 +16,10 @@ export class LessonLine {
    * @param {Store} store
    * @param {Session} session
    * @param {Address} address
+   * @param {import('./course.js').Course | null} course
    */
-  constructor(store, session, address) {
+  constructor(store, session, address, course) {
+    this.course = course;
     this.store = store;
     this.session = session;
     this.address = address;
@@ -30,7 +33,7 @@ export class LessonLine {
   /** @param {State} state */
   update(state) {
     const { lesson, ruleOff } = state.commentary ?? {};
-    const name = lesson?.name ?? '';
+    const name = lesson?.name ?? (isClassroom(state) ? 'classroom' : '');
     if (name !== this.lesson) {
       if (name !== this.origin.lesson) this.origin = { lesson: '', hash: '' };
       this.lesson = name;
@@ -48,13 +51,19 @@ export class LessonLine {
     const rule = lesson?.rule
       ? html`<button type="button" class="rule" role="switch" data-testid="rule" aria-checked=${!ruleOff} @click=${() => this.#flip()}><i></i>${lesson.rule.label} <b aria-hidden="true">${ruleOff ? 'off' : 'on'}</b></button>`
       : notice;
-    render(html`${rule}${this.#drawWhy(state)}${back}${this.#drawYourTurn(state)}`, this.root);
+    render(
+      html`${rule}${this.#drawWhy(state)}${this.#drawTry(state)}${back}${this.#drawWayOn(state)}`,
+      this.root,
+    );
   }
 
   /** @param {State} state */
   #drawWhy(state) {
     const headline = headlineOf(state);
-    if (!headline?.why || state.commentary?.lesson?.rule) return nothing;
+    if (!headline?.why || state.commentary?.lesson) return nothing;
+    const isFirst = headline.id === FIRST_VIEW && headline.phase > 0;
+    const next = isFirst && this.course?.hasBegun ? this.course.next : null;
+    if (next?.name) return this.#drawLink(next.name, 'Continue the course', next.title);
     const [lesson, title] = headline.why;
     const follow = async (/** @type {MouseEvent} */ event) => {
       if (event.ctrlKey || event.metaKey || event.shiftKey) return;
@@ -63,22 +72,48 @@ export class LessonLine {
       this.origin = { lesson, hash: new URL(await this.address.showNow(true)).hash };
       await this.address.visit(lesson);
     };
-    const [look, text] =
-      headline.id === FIRST_VIEW && headline.phase > 0
-        ? ['', `New to Raft? ${title}`]
-        : ['short', 'Why?'];
+    const [look, text] = isFirst ? ['', `New to Raft? ${title}`] : ['short', 'Why?'];
     return html`<a class=${look} href="#scenario=${lesson}" title=${title} @click=${follow}>${text}</a>`;
   }
 
   /** @param {State} state */
-  #drawYourTurn(state) {
-    if (headlineOf(state)?.id !== ENDING || !state.commentary) return nothing;
+  #drawTry({ commentary }) {
+    const { lesson, followsLesson, ruleOff, hasClassroomTools } = commentary ?? {};
+    if (!lesson || !hasClassroomTools) return nothing;
+    const name = (ruleOff && lesson.rule?.nameWithout) || lesson.name;
+    return followsLesson
+      ? html`<button type="button" class="link" title="Stop the lesson here, and go on by hand" @click=${() => this.session.takeOver()}>Try it yourself</button>`
+      : html`<button type="button" class="link" @click=${() => this.session.startScenario(name)}>Restart the lesson</button>`;
+  }
+
+  /**
+   * After the introduction, the four phases. After these, the next lesson for a reader who has begun the course.
+   * @param {State} state
+   */
+  #drawWayOn(state) {
+    const id = state.commentary && headlineOf(state)?.id;
+    const lesson = state.commentary?.lesson;
+    if (id === 'ending' && lesson && !lesson.rule)
+      return this.#drawLink('', 'Or split the shard now');
+    if (id !== ENDING) return nothing;
+    const next = this.course?.hasBegun && this.course.after('');
+    return next
+      ? this.#drawLink(next.name, `Next: ${next.chapter.toLowerCase()}`, next.title)
+      : this.#drawLink(FIRST_CHALLENGE, 'Your turn: three challenges');
+  }
+
+  /**
+   * @param {string} name of a scenario; '' for the four phases
+   * @param {string} text
+   * @param {string} [title]
+   */
+  #drawLink(name, text, title) {
     const follow = (/** @type {MouseEvent} */ event) => {
       if (event.ctrlKey || event.metaKey || event.shiftKey) return;
       event.preventDefault();
-      this.address.visit(FIRST_CHALLENGE);
+      this.address.visit(name);
     };
-    return html`<a href="#scenario=${FIRST_CHALLENGE}" @click=${follow}>Your turn: three challenges</a>`;
+    return html`<a href=${name ? `#scenario=${name}` : '#phases'} title=${title ?? nothing} @click=${follow}>${text}</a>`;
   }
 
   /** Shows the same moment of the other run. */

@@ -11,7 +11,7 @@ import { buttonsFor } from './actions.js';
 /** @import { Scene } from '../view/scene.js' */
 
 /** How many buttons are shown until the user asks for more. */
-const TOOLS_MAX = 4;
+const TOOLS_MAX = 5;
 
 export class Tools {
   /**
@@ -83,6 +83,7 @@ export class Tools {
       (button.command.type === 'split' && this.scene.geometry?.isStacked)
     )
       this.store.set(selectionFor(view, 'none:0'));
+    for (const command of button.before) this.session.submit(command);
     if (staysPaused) this.session.submit(button.command);
     else this.session.submitAndAnswer(button.command);
   }

@@ -7,6 +7,7 @@ import { Player } from './player.js';
 import { Reporter } from './reporter.js';
 import { Run } from './run.js';
 import { required } from './source.js';
+import { NO_STOPS } from './stops.js';
 
 /** @import { Command, Evidence, Load, PlaybackEnd, SeekTarget, Report } from '../types.d.ts' */
 /** @import { EngineSource } from './module.js' */
@@ -47,7 +48,7 @@ export const QUERIES = /** @type {const} */ ({
     'summary',
     'summaryWithSeed',
   ],
-  wasm: ['challenges', 'currentLoad', 'lessons', 'recentKeys', 'rustTest', 'testAssertions'],
+  wasm: ['course', 'currentLoad', 'recentKeys', 'rustTest', 'testAssertions'],
 });
 
 export class EngineHost {
@@ -94,10 +95,18 @@ export class EngineHost {
    * @param {number} index
    */
   checkChallenge(index) {
+    return this.#inCopy(() => this.#engine.checkChallenge(index));
+  }
+
+  /**
+   * @template T
+   * @param {() => T} work
+   */
+  #inCopy(work) {
     const { run } = this.#now;
     run.keep();
     try {
-      return this.#engine.checkChallenge(index);
+      return work();
     } finally {
       run.restoreKept();
       run.dropKept();
@@ -323,8 +332,40 @@ export class EngineHost {
     const { run, reporter } = this.#now;
     await run.catchUp();
     const opensBranch = run.position.isInPast;
+    if (command.type === 'elect') this.#outlastLeases(command.shard);
     run.submit(command);
     return opensBranch ? reporter.reportBranch() : reporter.report();
+  }
+
+  /**
+   * Lets the time pass that a real timeout would take, so that no voter still waits for a lost leader.
+   * @param {number} shard
+   */
+  #outlastLeases(shard) {
+    const { run } = this.#now;
+    const { timeNs, isInPast, isRunningScript } = run.position;
+    const waitNs = isRunningScript ? 0 : this.#source.wasm?.engine.nsUntilElection(shard);
+    if (!waitNs) return;
+    if (isInPast) this.#engine.branchWithoutRest();
+    run.advance({ to: 'time', at: timeNs + waitNs }, NO_STOPS, Number.POSITIVE_INFINITY);
+  }
+
+  /** Opens a branch without the rest of the script, on which the timers are held. */
+  takeOver() {
+    const { run, reporter } = this.#now;
+    if (run.position.isInPast || run.position.isRunningScript) {
+      this.#engine.branchWithoutRest();
+      this.#engine.renameBranch(this.#currentBranch, 'Your own run');
+    }
+    // A command is what ends a lesson, also one that holds the timers itself.
+    if (run.commentary()?.holdsTimers) run.submit({ type: 'release_timers' });
+    run.submit({ type: 'hold_timers' });
+    return reporter.reportBranch();
+  }
+
+  /** Both runs of the lesson need memory, which must not stay in later keyframes. */
+  lessonEndings() {
+    return this.#inCopy(() => this.#engine.lessonEndings());
   }
 
   stepForward() {

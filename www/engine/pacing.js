@@ -22,6 +22,8 @@ export const SPEEDS = new Map([
 
 /** The time to notice a new sentence, to read each word, and to look at its subject. */
 const [START_S, WORD_S, LOOK_S] = [0.4, 0.25, 1.5];
+/** The part of that time that a sentence gets if the user has caused it, with the timers held. */
+const BY_HAND = 0.55;
 /** The event of a sentence plays for this long. */
 const EVENT_S = 0.9;
 /** The lowest speed otherwise: a message, which takes 2 to 4 ms, travels for half a second. */
@@ -76,7 +78,9 @@ export class Pacing {
     if (identityOf(headline) !== this.headline) {
       this.headline = identityOf(headline);
       this.playsFromS = nowS + START_S;
-      this.readUntilS = this.playsFromS + (headline?.text.split(' ').length ?? 0) * WORD_S + LOOK_S;
+      const readingS = (headline?.text.split(' ').length ?? 0) * WORD_S + LOOK_S;
+      const isByHand = state.commentary?.holdsTimers && !state.isRunningScript;
+      this.readUntilS = this.playsFromS + readingS * (isByHand ? BY_HAND : 1);
       this.quietFromS = this.readUntilS;
     }
     // The user reads during a pause. But the sentence of a command appears just before its playback begins.

@@ -42,6 +42,10 @@ export class Player {
     /** If the run stops at the next sentence, the ids of the earlier ones. */
     /** @type {string[] | null} */
     this.earlierCaptions = null;
+    /** The last sentence at which the run has waited for the reader. It does not stop there again. */
+    this.awaited = '';
+    /** Whether the run has such sentences. Others play without a view of each step. */
+    this.mayAwaitReader = false;
     /** Whether the run has stopped at an event since the last poll. */
     this.hasUnseenEvent = false;
     /** Where the run was when it began to play, and when the last script was started. */
@@ -78,10 +82,13 @@ export class Player {
    */
   play(end, stopsAtSentence) {
     this.earlierCaptions = stopsAtSentence ? this.run.captions().map(({ id }) => id) : null;
+    const { prediction, holdsTimers } = this.run.commentary() ?? {};
+    this.mayAwaitReader = Boolean(prediction || holdsTimers);
     if (!this.isPlaying) {
       this.lastSliceMs = performance.now();
       this.owedNs = 0;
       this.playedFromNs = this.run.position.timeNs;
+      this.awaited = this.#decisiveSentence() || this.awaited;
     }
     [this.skip.untilNs, this.ahead.headline] = [0, ''];
     this.isPlaying = true;
@@ -190,7 +197,11 @@ export class Player {
   #advanceTo(at, deadlineMs, skips) {
     const { run } = this;
     const atEvents =
-      skips || this.stopsAtEvents || this.stopsAtAnswer || this.earlierCaptions !== null;
+      this.mayAwaitReader ||
+      skips ||
+      this.stopsAtEvents ||
+      this.stopsAtAnswer ||
+      this.earlierCaptions !== null;
     const stops = { atPhaseEnd: this.stopsAtPhaseEnd, atFindings: true, atEvents };
     const headline = () => {
       const newest = run.commentary()?.steps.at(-1);
@@ -208,8 +219,9 @@ export class Player {
   /** Never passes the picture: to go back would leave a future behind, and the next command would open a branch. */
   #stopAtSentence() {
     const { run, earlierCaptions } = this;
-    const headline = earlierCaptions && run.captions().at(-1);
-    if (!headline || earlierCaptions.includes(headline.id)) return;
+    const isDecisive = ![this.awaited, ''].includes(this.#decisiveSentence());
+    const headline = (earlierCaptions || isDecisive) && run.captions().at(-1);
+    if (!headline || (!isDecisive && earlierCaptions?.includes(headline.id))) return;
     const { timeNs } = run.position;
     const { holdsNs = timeNs, shownNs } = headline;
     this.endNs = holdsNs ?? 0;
@@ -220,6 +232,13 @@ export class Player {
     const at = Math.max(holdsNs, (shownNs ?? 0) + 1);
     if (at > timeNs) run.advance({ to: 'time', at }, NO_STOPS, Number.POSITIVE_INFINITY);
     this.pause();
+  }
+
+  /** Identifies the headline if it awaits the reader; otherwise ''. After an undo, its id can come again. */
+  #decisiveSentence() {
+    if (!this.mayAwaitReader) return '';
+    const headline = this.run.captions().at(-1);
+    return headline?.awaitsReader ? `${headline.id} ${this.run.lastCommandMs}` : '';
   }
 
   #stopIfDone() {
@@ -235,7 +254,8 @@ export class Player {
     if (this.stopsAtAnswer && !this.run.commentary()?.owesAnswer) {
       // The figures show what a move has gained only a second later.
       const newest = this.run.captions().at(-1);
-      if (newest?.holdsNs && awaitsFigures(newest)) this.endNs = newest.holdsNs;
+      if (newest?.holdsNs && (awaitsFigures(newest) || newest.awaitsReader))
+        this.endNs = newest.holdsNs;
       else this.isPlaying = false;
     }
     if (stop === 'phaseEnd' && this.run.view().phase.completed === LAST_PHASE) {

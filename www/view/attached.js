@@ -9,6 +9,7 @@ const FILMED = ['share', 'digest', 'tab-futures', 'tab-compare', 'tab-script'];
 
 /** The elements that need a simulation. */
 const SIMULATED = [
+  'course',
   'gallery',
   'share',
   'reset',
@@ -25,7 +26,7 @@ const SIMULATED = [
 ];
 
 /** The elements to hide for a user's application, which has no scenarios and no URL that others can open. */
-const SHARDED = ['gallery', 'script-save', 'script-link', 'copy-test'];
+const SHARDED = ['course', 'gallery', 'script-save', 'script-link', 'copy-test'];
 
 /** The title and the description of an application that is simulated, and of one that was recorded. */
 const SIMULATION = [

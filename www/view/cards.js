@@ -134,7 +134,9 @@ export class Cards {
       const upgraded = commentary?.upgraded.includes(id) ? 'upgraded' : '';
       const clock =
         isDetailed && geometry.roomy && node.clockOffsetNs !== 0 ? offset(node.clockOffsetNs) : '';
-      const label = faultsOf(node)[0] ?? (service || upgraded || clock);
+      // The box of the one client says which nodes it reaches.
+      const [fault] = faultsOf(geometry.clientBox ? { ...node, noClients: false } : node);
+      const label = fault ?? (service || upgraded || clock);
       const room =
         geometry.power(id - 1).x - geometry.card(id - 1).x - besideName(node, geometry) - 18;
       const inHead = fitting([label], room, 11, true);

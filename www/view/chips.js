@@ -189,7 +189,7 @@ class Chip {
     const isNamed = view.shards.length > (size.hasBar ? SHARDS_UNNAMED_MAX : 1);
     const tags = tagsOf(replica, view, geometry, detail);
     const isUrgent = replica.role === 'candidate' || silenceOf(replica, view) !== '';
-    const said = remark && (remark.isBad || !isUrgent) ? remark.words : null;
+    const said = remark && (remark.isUrgent || !isUrgent) ? remark.words : null;
     const news = detail === 'numbers' ? progress(replica, view) : (said ?? tasksOf(replica, view));
     const [x, end] = [disc.x + disc.r + (geometry.roomy ? 7 : 3), chipW - (geometry.roomy ? 6 : 2)];
     const hasLines = chipH >= (isStacked ? 32 : 30);

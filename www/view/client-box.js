@@ -24,6 +24,7 @@ export function drawClientBox(client, { clientBox: box }, isSelected) {
   const lines = Math.floor((h - 5.9) / step) - 1;
   const requests = client.requests.slice(-Math.max(1, isNarrow ? Math.floor(lines / 2) : lines));
   const nameW = isNarrow ? 0 : Math.max(...requests.map(({ name }) => widthOf(name, size)));
+  const isCutOff = client.reach.length > 0;
   const baseline = (/** @type {number} */ line) => y + 3 + (line + 0.5) * step + 4;
   const drawRequest = (
     /** @type {RequestLine} */ { name, result, note, isBad, isLate },
@@ -40,7 +41,7 @@ export function drawClientBox(client, { clientBox: box }, isSelected) {
   return svg`<g class="client-box" data-testid="client" data-pick="client:1" role="button" tabindex="-1" aria-pressed=${isSelected}>
     <rect class="back" rx="8" x=${x} y=${y} width=${w} height=${h}></rect>
     <text class="result" x=${x + MARGIN} y=${baseline(0)}>client</text>
-    <text class="soft" x=${x + w - MARGIN} y=${baseline(0)} text-anchor="end">${fitting(client.routes, room - 44, 12)}</text>
+    <text class=${isCutOff ? 'bad' : 'soft'} x=${x + w - MARGIN} y=${baseline(0)} text-anchor="end">${fitting(isCutOff ? client.reach : client.routes, room - 44, 12, isCutOff)}</text>
     ${requests.map(drawRequest)}
   </g>`;
 }

@@ -1,5 +1,5 @@
 // The line below the cluster. It has facts that the picture lacks: the fields of a split, its impact, or what the move
-// has gained. After a lesson, it offers requests by hand. Its button opens the explanation with the code.
+// has gained. In the classroom and after a lesson, it offers requests and the timers' switch. Its button opens the explanation with the code.
 
 import { buttonById, byId, setText } from '../dom.js';
 import { awaitsFigures, FIGURES_NS } from '../engine/stops.js';
@@ -7,6 +7,7 @@ import { count, span } from '../format.js';
 import { html, nothing, render } from '../vendor/lit-html.js';
 import { GLYPHS } from './entries.js';
 import { ENDING, FIRST_VIEW, headlineOf, stopOf } from './headline.js';
+import { hasClassroomTools } from './next-action.js';
 
 /** @import { Session } from '../session.js' */
 /** @import { Excerpt, Shard, SplitEntry, State, Topic, View } from '../types.d.ts' */
@@ -41,20 +42,25 @@ export class Exhibit {
     const code = state.commentary?.lesson?.rule ? 'Show the code of this rule' : ofStep;
     this.button.classList.toggle('with-code', Boolean(code));
     setText(this.button, (!IS_NARROW.matches && code) || 'Tell me more');
-    const { lesson, ruleOff, client } = state.commentary ?? {};
-    const isOpen = (lesson || ruleOff) && client && !state.isRunningScript;
+    const { client, holdsTimers = false } = state.commentary ?? {};
     render(
-      isOpen ? this.#drawRequests(client.nextWrite) : evidenceFor(stop, state, state.view),
+      client && hasClassroomTools(state)
+        ? this.#drawTools(client.nextWrite, holdsTimers)
+        : evidenceFor(stop, state, state.view),
       this.evidence,
     );
   }
 
-  /** @param {[key: number, value: number]} write */
-  #drawRequests([key, value]) {
+  /**
+   * @param {[key: number, value: number]} write
+   * @param {boolean} holdsTimers
+   */
+  #drawTools([key, value], holdsTimers) {
     const { session } = this;
     return html`<span class="by-hand">
       <button type="button" @click=${() => session.submitAndAnswer({ type: 'write', key, value })}>Write ${value}</button>
       <button type="button" @click=${() => session.submitAndAnswer({ type: 'read', key })}>Read key ${key}</button>
+      <button type="button" class="rule timers" role="switch" aria-checked=${holdsTimers} @click=${() => (holdsTimers ? session.submitAndShow({ type: 'release_timers' }) : session.submit({ type: 'hold_timers' }))}><i></i>Hold timers</button>
     </span>`;
   }
 }

@@ -6,6 +6,7 @@ import { html, nothing, render } from '../vendor/lit-html.js';
 import { drawGoal } from './goal.js';
 import { stopOf } from './headline.js';
 import { highlight } from './highlight.js';
+import { drawQuestions } from './questions.js';
 import { drawNames, emphasize, fresh, seenCaptions } from './story.js';
 
 /** @import { CaptionSteps } from '../controls/captions.js' */
@@ -81,7 +82,8 @@ export class Explanation {
         <div class="goal-details">${drawGoal(state, this.steps.session)}</div>
         ${excerpt ? drawExcerpt(excerpt, Boolean(ruleOff)) : nothing}
         ${lesson?.rule ? drawRule(lesson.rule) : nothing}
-        <p class="calls">${drawNames(headline, view)}</p>`,
+        <p class="calls">${drawNames(headline, view)}</p>
+        ${drawQuestions(state)}`,
       body,
     );
   }

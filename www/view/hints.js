@@ -13,7 +13,12 @@ const MEANINGS = [
   ['.down .power', 'This node is down. Click to restart it from its disk.'],
   ['.power', 'This node is up. Click to crash it.'],
   ['.link', 'The link in this direction has a fault. Select it for details.'],
-  ['.wall', 'A network partition. No message between nodes crosses this wall.'],
+  [
+    '.wall, .walled',
+    'A network partition. No message between nodes crosses this wall. Click to remove it.',
+  ],
+  ['.gap-handle', 'Click the handle, or drag along this gap, to split the network here.'],
+  ['.timer-handle', 'The election timer. Click to make this node time out, and start an election.'],
   [
     '.chip.timing-out',
     'No heartbeat arrives. Soon after the ring is empty, this follower asks for votes.',

@@ -141,7 +141,9 @@ function drawEntry(
  * @param {Geometry} geometry
  */
 function drawQuorums(quorums, boxOf, row, geometry) {
-  const { left, width, font, size } = geometry;
+  const { left, font, size } = geometry;
+  const last = geometry.card((size.order.at(-1) ?? 1) - 1);
+  const width = last.x + last.w + 0.5;
   const labelY = geometry.row(row).y + geometry.row(row).h + 3;
   const labelled = quorums.map((quorum, i) => {
     const name = quorums.length > 1 ? (['old', 'new'][i] ?? '') : '';
@@ -154,13 +156,13 @@ function drawQuorums(quorums, boxOf, row, geometry) {
   // A single label hangs from the first voter that counts, and two from the outer ends of their bands.
   labelled.sort((a, b) => a.from + a.to - b.from - b.to);
   let free = left - 2;
-  return labelled.map(({ name, text, bands, from, to, w, counted, needed }, i) => {
+  return labelled.map(({ name, text, bands, from, to, w, counted, needed, isOfOldTerm }, i) => {
     const nearest = quorums.length === 1 && size.order.find((it) => counted.includes(it));
     const stem = nearest ? boxOf(nearest).x - 1.5 : i === 0 ? from : to;
     const end = width - 1 - (labelled[i + 1]?.w ?? -4) - 4;
     const x = Math.max(free, Math.min(i === 0 ? stem : stem - w, end - w));
     free = x + w + 4;
-    return svg`<g class="quorum ${name} ${counted.length >= needed ? 'reached' : ''}">
+    return svg`<g class="quorum ${name} ${counted.length >= needed && !isOfOldTerm ? 'reached' : ''}">
       ${bands.map((it) => svg`<rect class="band" rx="6" x=${it.x} y=${it.y} width=${it.w} height=${it.h}></rect>`)}
       <path class="band" d="M${stem} ${(bands[0]?.y ?? 0) + 9}V${labelY}H${x + w / 2}"></path>
       <rect class="back" rx="5" x=${x} y=${labelY} width=${w} height="16"></rect>
@@ -187,13 +189,15 @@ function bandsOf(voters, order, boxOf, margin) {
  * The count of a quorum, from the longest wording to the shortest.
  * @type {(quorum: Quorum, name: string, order: number[]) => string[]}
  */
-function labelsOf({ nodes, counted, needed, claim }, name, order) {
+function labelsOf({ nodes, counted, needed, claim, isOfOldTerm }, name, order) {
   const dots = order.map((it) => (counted.includes(it) ? '●' : nodes.includes(it) ? '○' : ''));
   const count = `${dots.join('')} ${counted.length} of ${nodes.length}`;
   const [long, short] =
-    counted.length >= needed
-      ? [': a majority ✓', ' ✓']
-      : [`, but ${needed} are needed`, `, needs ${needed}`];
+    counted.length < needed
+      ? [`, but ${needed} are needed`, `, needs ${needed}`]
+      : isOfOldTerm
+        ? [': a majority, but not committed', ', not committed']
+        : [': a majority ✓', ' ✓'];
   const [voters, who] = [name && `${name} voters `, counted.map(nodeName).join(', ')];
   const whole = voters + count + (name && who ? ` (${who})` : ` ${claim}`) + long;
   return [whole, voters + count + short, `${name} ${count}${short}`, `${name} ${count}`];

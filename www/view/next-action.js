@@ -5,7 +5,7 @@ import { hasFilm, isOwnApplication } from '../engine/embedded.js';
 import { span } from '../format.js';
 import { currentVerdict, failureKindOf } from '../verdict.js';
 import { nextPhaseOf, ownCutOf } from './cut.js';
-import { headlineOf, lacksQuorum } from './headline.js';
+import { headlineOf, isAsking, lacksQuorum } from './headline.js';
 import { remediesFor } from './remedy.js';
 
 /** @import { Command, State, View } from '../types.d.ts' */
@@ -17,7 +17,7 @@ import { remediesFor } from './remedy.js';
  * `isEncore` means that the story is over, and the command only repeats a part of it.
  * @typedef {{
  *   label: string, about: string, busy: boolean, command?: Command, scenario?: string, plays?: boolean, skips?: boolean,
- *   answers?: boolean, isEncore?: boolean, opensGallery?: boolean, calls?: 'testChallenge' | 'leaveTest' | 'undo',
+ *   answers?: boolean, isEncore?: boolean, opensGallery?: boolean, calls?: 'testChallenge' | 'leaveTest' | 'playEffect' | 'undo',
  * }} Action
  */
 
@@ -25,6 +25,28 @@ import { remediesFor } from './remedy.js';
 const PHASE_NS = 2e9;
 
 export const FIRST_CHALLENGE = 'challenge-throughput';
+
+/**
+ * Whether the page offers requests, walls and timers. A lesson offers them once its script has ended.
+ * @param {State} state
+ */
+export function hasClassroomTools({ commentary, isRunningScript }) {
+  return Boolean(commentary?.hasClassroomTools) && !isRunningScript;
+}
+
+/** @param {State} state */
+export const isClassroom = ({ view }) => view?.scenario?.name === 'classroom';
+
+/**
+ * Whether the reader has left a lesson with its timers held, or is in the classroom. No story goes on then.
+ * @param {State} state
+ */
+function isByHand(state) {
+  const { lesson, followsLesson, holdsTimers } = state.commentary ?? {};
+  return (
+    hasClassroomTools(state) && (isClassroom(state) || (holdsTimers && !(lesson && followsLesson)))
+  );
+}
 
 /**
  * What leads to the sentence after the newest one: the rest of a script or a phase, the effect of a command or a fault,
@@ -38,6 +60,7 @@ export function continuationOf(state) {
   if (view.phase.running > 0 && !view.scenario)
     return commentary?.awaitedNode ? 'command' : 'phase';
   if (isRunningScript) return 'script';
+  if (commentary?.holdsTimers && isByHand(state)) return 'effect';
   const isRecovering = view.incidents.some((fault) => awaitsRecovery(fault, state));
   if (commentary && (commentary.owesAnswer || isRecovering)) return 'effect';
   const { command, isEncore } = nextAction(state);
@@ -69,6 +92,12 @@ export function nextAction(state) {
     return { label: failure ? 'See it fail' : 'Keep playing', about, busy: false, plays: true };
   }
   if (state.commentary?.challenge) return inChallenge(state);
+  if (isAsking(state))
+    return { label: 'Just show me', about: 'Skip the question', busy: false, plays: true };
+  if (isByHand(state)) {
+    const about = playing ? 'Go on to the next sentence' : 'Let time pass';
+    return { label: 'Continue', about, busy: false, skips: playing, calls: 'playEffect' };
+  }
   const toResult = {
     label: 'Continue',
     about: playing ? 'Go on to the next sentence' : 'Go on to the result',
@@ -143,7 +172,6 @@ function afterScenario({ commentary }) {
   }
   if (lesson?.rule && !ruleOff)
     return start('Switch it off', 'The same run, without the rule', lesson.rule.nameWithout);
-  if (lesson && !lesson.rule) return start('Split the shard', 'Go on to the four phases', '');
   if (lesson?.next) return start('Next lesson', lesson.next[1], lesson.next[0]);
   return {
     label: 'What else can happen?',

@@ -53,6 +53,12 @@ export class Notices {
     if (state.panic && !this.panic.open) {
       const { text, seed, recording } = state.panic;
       this.panicText.value = `${text}\n\nseed ${seed}\n\n${recording}\n`;
+      const rule = state.commentary?.ruleOff;
+      if (rule)
+        setText(
+          byId('panic-about'),
+          `The rule “${rule}” is switched off, so the run reached a state that OpenRaft does not allow. Its assertion is below.`,
+        );
       this.panic.showModal();
     }
     this.#announceCaption(state);
@@ -76,7 +82,9 @@ export class Notices {
     if (!view) return;
     const { completed, running } = view.phase;
     const done = completed > 0 && running === 0 ? `Phase ${completed} is complete. ` : '';
-    const text = done + (caption.id === '' ? (byId('headline').textContent ?? '') : '');
+    const parts = [caption.id === '' && 'headline', 'prediction-text', 'outcome'];
+    const texts = parts.map((id) => id && document.getElementById(id)?.textContent?.trim());
+    const text = done + texts.filter(Boolean).join(' ');
     if (text === this.announced || text === '') return;
     const nowMs = performance.now();
     const waitMs = this.announcedMs + ANNOUNCE_EVERY_MS - nowMs;

@@ -1,41 +1,46 @@
-// Short answers to common questions about Raft and sharding, for the gallery.
+// Short answers to common questions about Raft and sharding. Each stands with the lesson that shows it, or with the classroom.
 
-/** @type {[question: string, answer: string, scenario: string][]} */
-export const QUESTIONS = [
+import { byId } from '../dom.js';
+import { html, nothing, render } from '../vendor/lit-html.js';
+
+/** @import { State } from '../types.d.ts' */
+
+/** @type {[question: string, answer: string, lesson: string][]} */
+const QUESTIONS = [
   [
     'What starts an election, and why are the timeouts random?',
     'A follower that hears no heartbeat cannot tell a dead leader from a broken link. After a timeout it holds a pre-vote, and then an election. Random timeouts make one follower first. If the votes are split anyway, the candidates time out again and try a new term.',
-    'leader-crash',
+    'why-random',
   ],
   [
     'Can a node with an old log win?',
     'Not if it lacks a committed entry. A voter refuses a candidate whose log is older than its own: it compares the terms of the last entries, and then the lengths.',
-    'one-write',
+    'why-log-check',
   ],
   [
     'Can there be two leaders?',
     'Not in one term, because each node votes once. An old leader may not know of its successor yet, but has no majority. If a partition leaves no side with a majority, neither side can write.',
-    'minority',
+    'why-vote',
   ],
   [
     'What if a leader runs, but its disk is stuck or full?',
     'Its heartbeats prevent an election, so Raft alone would keep it. Here, a node watches its own disk, and hands its leadership to a healthy follower.',
-    '',
+    'why-flush',
   ],
   [
     'Can I choose the leader?',
     'Raft has no priorities. A leader can hand over to a follower that has caught up, which then starts an election at once. Schedulers use that to place leaders.',
-    'load-balancing',
+    'why-random',
   ],
   [
     'Is an entry committed as soon as a majority has it?',
     'Only if it is from the leader’s own term. An older one could still be overwritten by a node with a newer last entry (figure 8 of the Raft paper). So a new leader first commits an empty entry, which commits all before it.',
-    '',
+    'why-old-term',
   ],
   [
     'What happens to entries that were not committed?',
     'If the next leader has them, they are committed later. Otherwise its log overwrites them. A committed entry is never overwritten.',
-    'minority',
+    'why-old-term',
   ],
   [
     'Has a write failed if it times out?',
@@ -50,7 +55,7 @@ export const QUESTIONS = [
   [
     'Does Raft depend on clocks?',
     'Only for its timeouts, so a wrong clock can cause elections, but loses no data. Lease reads skip the round of heartbeats, and are correct only if the clocks run at similar speeds.',
-    'stale-lease-read',
+    'why-read',
   ],
   [
     'What must be on disk?',
@@ -60,27 +65,27 @@ export const QUESTIONS = [
   [
     'How does a follower catch up? Does the log grow for ever?',
     'The leader finds the last entry that both logs share, and sends the rest. Each replica replaces its old entries with a snapshot. A follower that needs those gets the snapshot.',
-    'lagging-learner',
+    'why-log-check',
   ],
   [
     'What if a majority is down?',
     'The shard serves nothing until enough nodes return. If their disks are lost, an operator has to start a new group from the remaining data, which may lack acknowledged writes.',
-    'why-three-off',
+    'why-three',
   ],
   [
     'How are nodes added and removed?',
     'A new node first catches up as a learner, without a vote. Then two entries change the voters, with a joint configuration between them. Here, a leader hands over before it is removed.',
-    'move-back',
+    'why-joint',
   ],
   [
     'Do more replicas make it faster?',
     'Not for writes: the leader handles each one, and sends more copies. More shards do, because each has its own leader. A node holds replicas of many shards, so that load can move in small pieces.',
-    'horizontal-scaling',
+    'why-three',
   ],
   [
     'Are several shards consistent with each other?',
     'Each key is linearizable, because one shard owns it at a time. But shards share no log. An atomic change of several needs a protocol on top, such as two-phase commit, which ShardScope does not have.',
-    '',
+    'why-route',
   ],
   [
     'What do clients notice of a split or a merge?',
@@ -90,6 +95,36 @@ export const QUESTIONS = [
   [
     'Does Raft survive a node that lies?',
     'No. It survives crashes, and lost, late or repeated messages. It trusts every message, and every disk that reports a flush.',
-    'why-flush-off',
+    'why-flush',
+  ],
+  [
+    'How do I stage a split vote?',
+    'Crash n1, and build a wall between n3 and n4. Then time out one node on each side.',
+    'classroom',
+  ],
+  [
+    'How do I stage figure 8 of the Raft paper?',
+    'Build a wall after n2, write, and crash n1. Time out n5. When it has won, build a wall before it, and crash it. Remove the first wall, restart n1, and time it out until it wins. Continue until three nodes have the write, and crash n1. Remove the other wall, restart n5, time it out until it wins, and continue.',
+    'classroom',
   ],
 ];
+
+/**
+ * The questions of the run's lesson, each with its answer folded away.
+ * @param {State} state
+ */
+export function drawQuestions({ view }) {
+  const own = QUESTIONS.filter(([, , lesson]) => lesson === view?.scenario?.name);
+  const items = own.map(
+    ([question, answer]) => html`<details><summary>${question}</summary><p>${answer}</p></details>`,
+  );
+  return items.length > 0 ? html`<div class="questions">${items}</div>` : nothing;
+}
+
+/** Shows them below the details of the headline. */
+export class RelatedQuestions {
+  /** @param {State} state */
+  update(state) {
+    render(drawQuestions(state), byId('more-questions'));
+  }
+}

@@ -77,6 +77,8 @@ export class Scene {
     this.log = new OpenLog(log, layer('bands'));
     this.queues = new Queues(layer('lines'));
     this.notes = layer('notes');
+    /** controls/handles.js draws these. */
+    this.handles = layer('handles invitation');
     this.parcels = layer('parcels', true);
     // Only the stage scrolls; the selection's toolbar floats above it.
     this.stage = document.createElement('div');

@@ -1,0 +1,149 @@
+// The course: its dialog, the reader's place in it, and what is done in this browser.
+
+import { buttonById, byId, setText } from '../dom.js';
+import { remember, remembered } from '../memory.js';
+import { html, nothing, render } from '../vendor/lit-html.js';
+import { currentVerdict } from '../verdict.js';
+
+/** @import { Session } from '../session.js' */
+/** @import { Store } from '../state.js' */
+/** @import { CourseUnit, State } from '../types.d.ts' */
+/** @import { Address } from './address.js' */
+
+/** The names of the units that are done, each after a space, and the unit that was opened last. */
+const [DONE, LAST] = ['shardscope-course-done', 'shardscope-course-last'];
+/** The four phases have no name of their own. */
+const PHASES = 'phases';
+
+export class Course {
+  /**
+   * @param {Store} store
+   * @param {Session} session
+   * @param {Address} address
+   */
+  constructor(store, session, address) {
+    this.store = store;
+    this.address = address;
+    this.dialog = /** @type {HTMLDialogElement} */ (byId('course-dialog'));
+    this.count = /** @type {HTMLElement} */ (buttonById('course').querySelector('small'));
+    /** @type {CourseUnit[]} */
+    this.units = [];
+    this.done = new Set(remembered(DONE).split(' '));
+    this.last = remembered(LAST);
+    this.loaded = session.query('course').then(
+      (units) => {
+        this.units = units;
+        store.changed();
+      },
+      // The page reports an engine that cannot load.
+      () => {},
+    );
+  }
+
+  /** Whether the reader has opened a lesson. */
+  get hasBegun() {
+    return this.last !== '' && this.last !== PHASES;
+  }
+
+  /** Where the reader continues: the first unit that is not done, from the last one on. */
+  get next() {
+    const from = this.hasBegun ? this.units.findIndex((it) => idOf(it) === this.last) : 0;
+    const open = (/** @type {CourseUnit} */ unit) => !this.done.has(idOf(unit));
+    return this.units.slice(Math.max(0, from)).find(open) ?? this.units.find(open);
+  }
+
+  /** @param {string} name */
+  after(name) {
+    return this.units[this.units.findIndex((it) => it.name === name) + 1];
+  }
+
+  /** @param {State} state */
+  update(state) {
+    const { units } = this;
+    const current = units.find(({ name }) => name === unitNameOf(state));
+    if (current && !state.isOpening) this.#note(current, isComplete(state));
+    const done = units.filter((it) => this.done.has(idOf(it))).length;
+    setText(this.count, done > 0 ? `${done}/${units.length}` : '');
+    const place = current?.name
+      ? `${current.chapter} · ${units.indexOf(current) + 1} of ${units.length}`
+      : '';
+    setText(byId('place'), place);
+    if (this.dialog.open) this.#draw(current);
+  }
+
+  async open() {
+    await this.loaded;
+    this.#draw(this.units.find(({ name }) => name === unitNameOf(this.store.state)));
+    this.dialog.showModal();
+    byId('course-list').querySelector('a')?.focus();
+  }
+
+  /**
+   * @param {CourseUnit} unit
+   * @param {boolean} isDone
+   */
+  #note(unit, isDone) {
+    // Every visit begins with the four phases.
+    if (unit.name && unit.name !== this.last) {
+      this.last = unit.name;
+      remember(LAST, this.last);
+    }
+    if (!isDone || this.done.has(idOf(unit))) return;
+    // Another tab may have added some.
+    this.done = new Set([...this.done, ...remembered(DONE).split(' '), idOf(unit)]);
+    remember(DONE, [...this.done].join(' '));
+  }
+
+  /** @param {CourseUnit | undefined} current */
+  #draw(current) {
+    const { units, next } = this;
+    const follow = (/** @type {string} */ name) => (/** @type {MouseEvent} */ event) => {
+      if (event.ctrlKey || event.metaKey || event.shiftKey) return;
+      event.preventDefault();
+      this.dialog.close();
+      this.address.visit(name);
+    };
+    const hrefOf = (/** @type {string} */ name) => (name ? `#scenario=${name}` : `#${PHASES}`);
+    const drawUnit = (/** @type {CourseUnit} */ unit) => {
+      const { name, title } = unit;
+      const isDone = this.done.has(idOf(unit));
+      // The id makes the item the target of its own link, which assistive technology expects to exist.
+      return html`<li id=${name ? `scenario=${name}` : nothing}><a href=${hrefOf(name)} class=${isDone ? 'done' : nothing} aria-current=${unit === current ? 'step' : nothing} @click=${follow(name)}><b aria-hidden="true">${isDone ? '✓' : units.indexOf(unit) + 1}</b>${title}${isDone ? html`<span class="hidden">, done</span>` : nothing}</a></li>`;
+    };
+    const chapters = [...new Set(units.map(({ chapter }) => chapter))].map(
+      (title) =>
+        html`<section><h3>${title}</h3><ol>${units.filter(({ chapter }) => chapter === title).map(drawUnit)}</ol></section>`,
+    );
+    const start = next
+      ? html`<a class="resume" href=${hrefOf(next.name)} @click=${follow(next.name)}><b>${this.hasBegun ? 'Continue' : 'Begin'}</b> ${next.title}</a>`
+      : html`<p class="resume">You have completed the course.</p>`;
+    render(
+      html`${start}<div class="course">${chapters}</div>
+        <p class="soft">Ticks stay in this browser. To stage a run of your own, open the <a href="#scenario=classroom" @click=${follow('classroom')}>classroom</a>.</p>`,
+      byId('course-list'),
+    );
+  }
+}
+
+/** @param {CourseUnit} unit */
+const idOf = ({ name }) => name || PHASES;
+
+/**
+ * The name of the unit that the run belongs to: '' for the four phases, and `null` for none.
+ * @param {State} state
+ */
+function unitNameOf({ commentary, view }) {
+  const named = commentary?.lesson ?? commentary?.challenge;
+  return named?.name ?? (view && !view.scenario && view.phase.completed > 0 ? '' : null);
+}
+
+/**
+ * A lesson is complete at the end of its run without the rule.
+ * @param {State} state
+ */
+function isComplete(state) {
+  const { lesson, challenge, ruleOff, steps = [] } = state.commentary ?? {};
+  if (challenge) return currentVerdict(state)?.result === 'passed';
+  if (!lesson) return state.view?.phase.completed === 4;
+  return Boolean(ruleOff || !lesson.rule) && steps.some(({ id }) => id === 'ending');
+}
