@@ -70,7 +70,7 @@ for (const colorScheme of /** @type {const} */ (['light', 'dark'])) {
       await inject(page, 'Crash');
       await expect(columnOf(page, 2)).toHaveText('n2 down');
       await expectAccessible(page);
-      for (const name of ['Help', 'Scenarios', 'Share']) {
+      for (const name of ['Help', 'Course', 'Scenarios', 'Share']) {
         await button(page, name).click();
         await expect(page.getByRole('dialog')).toBeVisible();
         await expectAccessible(page);
@@ -180,8 +180,9 @@ test('the keyboard alone reaches captions, scenarios and the glossary', async ({
   }
   await expect(page.locator('#gallery-list a').first()).toBeFocused();
   await page.keyboard.press('Tab');
+  await page.keyboard.press('Tab');
   await page.keyboard.press('Enter');
-  await expect(headline).toContainText(/^The client reads 20/);
+  await expect(headline).toContainText(/^Another node took over/);
   await expect(button(page, 'Play')).toBeVisible();
   await page.keyboard.press('?');
   await expect(page.locator('#glossary')).toBeVisible();
@@ -308,7 +309,15 @@ test('with and without the dock, the page fits 1440 × 900 down to 1280 × 600',
 test('a phone shows the headline, all nodes and the button without scrolling', async ({ page }) => {
   await page.setViewportSize({ width: 375, height: 667 });
   await open(page);
-  for (const what of ['#gallery', '#share', '#headline', '[data-pick="node:5"]', '#next', '#play'])
+  for (const what of [
+    '#course',
+    '#gallery',
+    '#share',
+    '#headline',
+    '[data-pick="node:5"]',
+    '#next',
+    '#play',
+  ])
     await expect(page.locator(what)).toBeInViewport({ ratio: 1 });
 });
 

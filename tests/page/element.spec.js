@@ -10,6 +10,8 @@ import { fileURLToPath } from 'node:url';
 
 import { expect, test } from '@playwright/test';
 
+import { answersOf } from './scope.js';
+
 /** @import { Page } from '@playwright/test' */
 /** @import { AddressInfo } from 'node:net' */
 /** @import { ShardScopeElement } from '../../web/element/types.d.ts' */
@@ -145,6 +147,17 @@ test('slides go through a scenario caption by caption', async ({ page, baseURL }
   await call(page, 'seek', '2s');
   await expect(inside.getByTestId('time')).toHaveText(/^(2\.0|1\.9)\d+\ss$/);
   await showsNext('as a candidate');
+});
+
+test('a lesson asks its question in a slide, and `next` skips it', async ({ page }) => {
+  const { element, inside } = await openSlides(page, 'scenario="why-old-term" speed="10"');
+  await answersOf(inside).first().click();
+  await expect(inside.getByTestId('result')).toContainText('Not quite.');
+  await element.evaluate((slide) => slide.setAttribute('scenario', 'why-old-term-off'));
+  await expect(answersOf(inside)).toHaveText(['20', '10', 'It gets no answer']);
+  await call(page, 'next');
+  await expect(inside.locator('#headline')).toContainText('says “done”');
+  await expect(answersOf(inside)).toHaveCount(0);
 });
 
 test('calls take effect in their order, however quickly they come', async ({ page, baseURL }) => {

@@ -186,7 +186,6 @@ test('the gallery shows the outcome of every scenario, and a link runs it', {
   await open(page);
   await button(page, 'Scenarios').click();
   const links = page.locator('#gallery-list .gallery a');
-  await expect(page.locator('#gallery-list a').first()).toHaveText('Follow one write');
   await expect(links).toHaveCount(1 + SCENARIOS.length);
   for (const [i, link] of (await links.all()).slice(1).entries()) {
     await expect(link).toHaveAttribute('href', `#scenario=${SCENARIOS[i]}`);

@@ -2,7 +2,7 @@
 
 import { readFileSync } from 'node:fs';
 import { illegibleTexts } from './illegible.js';
-import { button, expect, open, runPhases, test } from './scope.js';
+import { button, expect, finishLesson, open, runPhases, test } from './scope.js';
 
 /** A desktop, a small laptop, a tablet, a phone, and a laptop at 200 % zoom. */
 const SIZES = [
@@ -24,7 +24,7 @@ async function settle() {
 /** The page itself, a frame of the least size, and a projector. */
 const WALKS = [
   ...['', ...LESSONS].map((run) => ({ query: '', run, sizes: SIZES })),
-  ...['', 'why-epoch-off'].flatMap((run) => [
+  ...['', 'why-epoch-off', 'why-old-term'].flatMap((run) => [
     { query: '&embed', run, sizes: [{ width: 600, height: 360 }] },
     { query: '&lecture', run, sizes: [{ width: 1280, height: 720 }] },
   ]),
@@ -34,7 +34,7 @@ for (const { query, run, sizes } of WALKS) {
   const tag = ['', 'why-joint-off'].includes(run + query) ? [] : '@nightly';
   test(`each stop of ${run || 'the story'} is legible ${query}`, { tag }, async ({ page }) => {
     await open(page, `?speed=100${query}${run && `#scenario=${run}`}`);
-    if (!run) await runPhases(page, 4);
+    await (run ? finishLesson(page) : runPhases(page, 4));
     const [headline, previous] = [page.locator('#headline'), button(page, 'Previous sentence')];
     await expect(headline).toHaveAttribute('data-caption', run ? 'ending' : 'won-back');
     await button(page, 'Play').waitFor();

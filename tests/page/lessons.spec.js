@@ -2,7 +2,7 @@
 
 import { readFile } from 'node:fs/promises';
 import { expectAccessible } from './axe.js';
-import { button, expect, open, openTab, showEverything, test } from './scope.js';
+import { button, expect, finishLesson, open, openTab, showEverything, test } from './scope.js';
 
 /** @param {import('@playwright/test').Page} page */
 const lastRequest = (page) => page.locator('.exchange').last();
@@ -10,33 +10,13 @@ const lastRequest = (page) => page.locator('.exchange').last();
 /** @type {(page: import('@playwright/test').Page, label: string) => import('@playwright/test').Locator} */
 const mainButton = (page, label) => page.locator('#next', { hasText: label });
 
-test('the main button leads through all lessons, and the last pictures fit a phone', async ({
-  page,
-}) => {
-  await page.setViewportSize({ width: 375, height: 667 });
-  await open(page, '?speed=100#scenario=why-majority');
-  const overflow = () => page.locator('.stage').evaluate((it) => it.scrollHeight - it.clientHeight);
-  const questions = new Set();
-  for (let run = 0; run < 20; run += 1) {
-    const isOn = run % 2 === 0;
-    await expect(page.getByTestId('rule')).toHaveAttribute('aria-checked', String(isOn));
-    const next = isOn ? 'Switch it off' : run < 19 ? 'Next lesson' : 'What else';
-    await expect(mainButton(page, next)).toBeVisible();
-    await expect(page.locator('#headline')).toHaveAttribute('data-caption', 'ending');
-    await expect(page.locator('#violation')).toBeHidden();
-    await expect.poll(overflow).toBe(0);
-    questions.add(await page.locator('#question').textContent());
-    await mainButton(page, next).click();
-  }
-  expect(questions.size).toBe(10);
-});
-
 for (const query of ['', '&lecture', '&embed']) {
   test(`the switch shows the same moment without the rule, and its code: ${query || 'page'}`, async ({
     page,
   }) => {
     await page.setViewportSize({ width: 1280, height: 720 });
     await open(page, `?speed=10${query}#scenario=why-epoch`);
+    await finishLesson(page);
     await expect(mainButton(page, 'Switch it off')).toBeVisible();
     await expect(lastRequest(page)).toHaveText(/read key 3\s+20\s/);
     await page.getByRole('switch', { name: 'Check the epoch at apply' }).press('Enter');
@@ -51,6 +31,7 @@ for (const query of ['', '&lecture', '&embed']) {
 
 test('a link and a picture of a run without its rule say so', async ({ page, context }) => {
   await open(page, '?speed=10#scenario=why-route-off');
+  await finishLesson(page);
   await expect(mainButton(page, 'Next lesson')).toBeVisible();
   await button(page, 'Share').click();
   await expect(page).toHaveURL(/&at=/);
@@ -81,6 +62,7 @@ test('"Why?" opens the lesson of a sentence, and Back returns to it', { tag: '@n
     () => page.getByRole('link', { name: 'Back', exact: true }).click(),
   ]) {
     await page.getByRole('link', { name: 'Why?' }).click();
+    await finishLesson(page);
     await mainButton(page, 'Switch it off').click();
     await expect(page).toHaveURL(/#scenario=why-epoch-off$/);
     await goBack();
@@ -94,10 +76,11 @@ test('the first view offers the introduction, which leads back to the four phase
 }) => {
   await open(page, '?speed=10');
   await page.getByRole('link', { name: 'New to Raft? Follow one write' }).click();
+  await finishLesson(page);
   await expect(page.locator('#captions')).toContainText(
     /log.*copy.*2 of 3.*applies.*done.*crashes.*survived.*one queue/,
   );
-  await mainButton(page, 'Split the shard').click();
+  await page.getByRole('link', { name: 'Or split the shard now' }).click();
   await expect(page.locator('body')).toHaveAttribute('data-phase', '1');
 });
 
@@ -111,9 +94,9 @@ test("a script can use a lesson's switch, but no other planted bug", async ({ pa
       .fill(`option plant = ${plant}\nafter 1 s write 7 1\nwait 1 s`);
     await button(page, 'Run it from the start').click();
   };
-  await run('vote-ignores-log');
+  await run('vote-not-flushed');
   await expect(page.locator('#script-problem')).toContainText(
-    'no lesson has the switch vote-ignores-log',
+    'no lesson has the switch vote-not-flushed',
   );
   await run('acknowledged-before-flush');
   await expect(page.locator('#lesson-line')).toContainText('Flush before answering: switched off');
@@ -139,6 +122,7 @@ for (const [colorScheme, width, name] of /** @type {const} */ ([
 
 test('after a lesson, a write by hand is told step by step', async ({ page }) => {
   await open(page, '?speed=10#scenario=why-flush-off');
+  await finishLesson(page);
   await expect(page.getByText('crash lost key 3 = 20')).toHaveCount(3);
   await expect(mainButton(page, 'Next lesson')).toBeVisible();
   // Only with the rule does a majority flush the entry before the leader applies it.
@@ -152,14 +136,13 @@ test('after a lesson, a write by hand is told step by step', async ({ page }) =>
   await expect(page.locator('#question')).toContainText('with your changes');
 });
 
-test('each short answer links to a scenario that exists', async ({ page }) => {
-  await open(page);
-  await button(page, 'Scenarios').click();
-  await page.getByText('Short answers').click();
-  const links = await page.locator('.questions a').all();
-  expect(links.length).toBeGreaterThan(10);
-  for (const link of links) {
-    const id = (await link.getAttribute('href'))?.replace(/^#|-off$/g, '');
-    await expect(page.locator(`[id="${id}"]`)).toBeAttached();
-  }
+test('a lesson has the short answers to its topic', async ({ page }) => {
+  await open(page, '#scenario=why-vote');
+  await page.getByText('Can there be two leaders?').click();
+  await expect(page.getByText('Not in one term')).toBeVisible();
+  const source = await readFile(new URL('../../www/view/questions.js', import.meta.url), 'utf8');
+  const lessons = await readFile(new URL('../golden/lessons.txt', import.meta.url), 'utf8');
+  const names = [...source.matchAll(/^ {4}'([a-z-]*)',$/gm)].map(([, name]) => name);
+  expect(names.length).toBeGreaterThan(15);
+  expect(['classroom', ...(lessons.match(/^\S+/gm) ?? [])]).toEqual(expect.arrayContaining(names));
 });

@@ -186,6 +186,23 @@ export async function nextStop(page, press) {
   return (await headline.getAttribute('data-caption')) ?? '';
 }
 
+/**
+ * The answers to a lesson's question.
+ * @param {Page | import('@playwright/test').FrameLocator} page
+ */
+export function answersOf(page) {
+  return page.getByTestId('prediction').getByRole('button');
+}
+
+/**
+ * Gives the first answer to a lesson's question, and waits for the end of the lesson.
+ * @param {Page} page
+ */
+export async function finishLesson(page) {
+  await answersOf(page).first().click();
+  await expect(page.locator('#headline')).toHaveAttribute('data-caption', 'ending');
+}
+
 /** A phone, a laptop and a frame. */
 const USUAL_SIZES = ['375x553', '375x667', '1280x600', '600x360'];
 

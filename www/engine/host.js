@@ -350,16 +350,14 @@ export class EngineHost {
     run.advance({ to: 'time', at: timeNs + waitNs }, NO_STOPS, Number.POSITIVE_INFINITY);
   }
 
-  /** Opens a branch without the rest of the script, on which the timers are held. */
-  takeOver() {
+  /** Replaces the rest of the script with one that only holds the timers. */
+  async takeOver() {
     const { run, reporter } = this.#now;
-    if (run.position.isInPast || run.position.isRunningScript) {
-      this.#engine.branchWithoutRest();
-      this.#engine.renameBranch(this.#currentBranch, 'Your own run');
-    }
+    const { isInPast } = run.position;
     // A command is what ends a lesson, also one that holds the timers itself.
-    if (run.commentary()?.holdsTimers) run.submit({ type: 'release_timers' });
-    run.submit({ type: 'hold_timers' });
+    await this.runScript(`${run.commentary()?.holdsTimers ? 'release_timers' : ''}\nhold_timers`, false);
+    if (isInPast) this.#engine.renameBranch(this.#currentBranch, 'Your own run');
+    run.advance({ to: 'time', at: run.position.timeNs + 1 }, NO_STOPS, Number.POSITIVE_INFINITY);
     return reporter.reportBranch();
   }
 

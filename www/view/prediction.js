@@ -36,11 +36,13 @@ export class Prediction {
     const { question = '', answers = [] } = state.commentary?.prediction ?? {};
     const asks = isAsking(state);
     document.body.classList.toggle('asking', asks);
+    // Both runs may ask the same, and a small screen has no room for the switch now.
+    const without = state.commentary?.ruleOff ? html`<b>Without the rule:</b> ` : nothing;
     const answer = (/** @type {string} */ text, /** @type {number} */ i) =>
       html`<button type="button" aria-keyshortcuts=${i + 1} @click=${() => this.#answer(i)}>${text}</button>`;
     render(
       asks
-        ? html`<div data-testid="prediction" role="group" aria-labelledby="prediction-text"><p id="prediction-text">${question}</p>${answers.map(answer)}</div>`
+        ? html`<div data-testid="prediction" role="group" aria-labelledby="prediction-text"><p id="prediction-text">${without}${question}</p>${answers.map(answer)}</div>`
         : nothing,
       this.question,
     );

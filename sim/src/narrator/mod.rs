@@ -169,6 +169,11 @@ impl Narrator {
         let step = step.or_else(|| self.requests.note_command(command, cluster.runtime.now()));
         let step = step.or_else(|| self.dropped.note_command(cluster.runtime.now()));
         let step = step.or_else(|| self.outline.as_mut()?.note_command(command, cluster));
+        if *command == Command::HOLD_TIMERS {
+            // Timers that were released at this very moment have not run.
+            self.told
+                .retain(|it| it.sentence.topic != Topic::Timers || it.at < cluster.runtime.now());
+        }
         // The engine's statements expect timers that run.
         let is_told = cluster.holds_timers() || *command == Command::RELEASE_TIMERS;
         let step = step

@@ -5,7 +5,7 @@ use crate::cluster::Cluster;
 use crate::command::Command;
 use crate::observer::connected_groups;
 use crate::stage::{Exchange, NoVote};
-use shardscope_core::event::{MergeFailure, PlacementStep, Refusal};
+use shardscope_core::event::{MergeFailure, PlacementStep, Refusal, Role};
 use shardscope_core::id::{ClientId, NodeId, ShardId};
 use shardscope_core::key::{Key, KeyRange};
 use shardscope_core::placement::{NodeState, RequestResult};
@@ -78,6 +78,8 @@ pub(crate) enum PhaseResult {
 #[derive(Clone, Copy)]
 pub(crate) enum Background {
     Crashed(NodeId),
+    /// With held timers, after which no node leads.
+    LeftLeaderless(NodeId),
     Restarted(NodeId),
     Isolated(NodeId),
     /// The first side of a partition, all other nodes, and the number of sides.
@@ -97,7 +99,17 @@ pub(crate) enum Background {
 
 impl Background {
     pub(super) fn of(command: &Command, cluster: &Cluster) -> Option<Self> {
+        let has_leader = || {
+            cluster
+                .replicas()
+                .iter()
+                .filter_map(|it| it.raft.as_ref())
+                .any(|it| it.role == Role::Leader)
+        };
         Some(match *command {
+            Command::Crash { node } if cluster.holds_timers() && !has_leader() => {
+                Self::LeftLeaderless(node)
+            }
             Command::Crash { node } => Self::Crashed(node),
             Command::Restart { node } => Self::Restarted(node),
             Command::Isolate { node } => Self::Isolated(node),

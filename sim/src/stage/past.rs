@@ -23,6 +23,8 @@ pub(crate) struct LessonPast {
     /// The entries that were applied without an effect: shard, index, and a word for that.
     pub(super) skipped: Vec<(u64, u64, &'static str)>,
     pub(super) nodes: LiteMap<NodeId, NodePast>,
+    /// The last index that a replica of each shard has applied. A leader that crashes may be the only one that knew.
+    pub(super) committed: LiteMap<ShardId, u64>,
 }
 
 #[derive(Default)]
@@ -104,6 +106,10 @@ impl LessonPast {
                 if role == Role::Leader {
                     (past.leads_in, past.deposed_by, past.campaigns) = (Some(term), None, 0);
                 }
+            }
+            EventKind::Applied { shard, index, .. } => {
+                let committed = self.committed.entry(shard).or_default();
+                *committed = index.max(*committed);
             }
             EventKind::TransferStarted { .. } => past.leads_in = None,
             EventKind::NodeCrashed { .. } => {

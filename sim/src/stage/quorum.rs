@@ -39,7 +39,8 @@ impl Source<'_> {
         };
         let is_of_old_term = entry.is_some_and(|entry| {
             let (index, term) = (entry.log_id.index, entry.log_id.leader_id.term);
-            self.replicas(shard).all(|it| it.committed < index)
+            let committed = self.lesson.and_then(|past| past.committed.get(&shard));
+            self.replicas(shard).map(|it| &it.committed).chain(committed).all(|it| *it < index)
                 && self.replicas(shard).any(|it| it.term > term)
         });
         let count =

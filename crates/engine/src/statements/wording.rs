@@ -2,6 +2,8 @@
 //!
 //! An application without key ranges is either entirely writable or not at all, so its sentences name no keys.
 
+use std::collections::BTreeSet;
+
 use super::circumstances::{Circumstances, Writes};
 use crate::id::ShardId;
 use crate::time_text::{clock, span};
@@ -277,6 +279,19 @@ fn election(obstacle: &Obstacle) -> String {
     }
 }
 
+/// The names of two groups of nodes, if these are exactly all links between them.
+fn two_sides(links: &[(u16, u16)]) -> Option<[String; 2]> {
+    let beyond = |node: u16| -> BTreeSet<u16> {
+        links.iter().filter(|link| link.0 == node).map(|link| link.1).collect()
+    };
+    let right = beyond(links.iter().min()?.0);
+    let left = beyond(*right.first()?);
+    let is_wall = left.iter().all(|node| beyond(*node) == right)
+        && right.iter().all(|node| beyond(*node) == left)
+        && links.len() == 2 * left.len() * right.len();
+    is_wall.then(|| [left, right].map(|side| list(&node_names(&Vec::from_iter(side)), "and")))
+}
+
 /// The text for an active fault that causes no outage.
 fn harmless(fault: &Fault, facts: &Circumstances) -> (String, String) {
     let what = match fault {
@@ -286,6 +301,9 @@ fn harmless(fault: &Fault, facts: &Circumstances) -> (String, String) {
         Fault::Links { links } => match &links[..] {
             [(a, b), (c, d)] if (a, b) == (d, c) => {
                 format!("**n{a}** and **n{b}** cannot reach each other")
+            }
+            _ if let Some([left, right]) = two_sides(links) => {
+                format!("**{left}** cannot reach **{right}**")
             }
             [(from, to)] => format!("**n{from}** cannot reach **n{to}**"),
             _ => format!("**{} links** are broken", links.len()),
@@ -343,6 +361,7 @@ fn over(fault: &Fault, is_behind: bool) -> String {
                 format!("**n{a}** and **n{b}** reach each other again.")
             }
             [(from, to)] => format!("**n{from}** reaches **n{to}** again."),
+            _ if two_sides(links).is_some() => "The two sides **reach each other** again.".into(),
             _ => format!("**{} links** work again.", links.len()),
         },
         Fault::SlowLink { from, to } => {

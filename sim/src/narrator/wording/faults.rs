@@ -85,9 +85,12 @@ pub(super) fn dropped(
 pub(super) fn background(step: Background) -> Sentence {
     let voters = Subject::Voters(PhasePlan::PARENT);
     match step {
-        Background::Crashed(node) => Sentence::new(
+        Background::Crashed(node) | Background::LeftLeaderless(node) => Sentence::new(
             Topic::Crash,
-            format!("**{node} crashes**, and keeps only what its disk has flushed."),
+            match step {
+                Background::Crashed(_) => format!("**{node} crashes**, and keeps only what its disk has flushed."),
+                _ => format!("{node} crashes, and no node leads. **Click a timer** to start an election."),
+            },
             "Acknowledged writes are safe, because a majority has flushed them. A leader forgets that it led.",
         )
         .in_tikv("store down")

@@ -1,0 +1,90 @@
+// The classroom: what a teacher stages with walls and timers, and how few actions that takes.
+
+import { expectAccessible } from './axe.js';
+import { button, expect, nodesWith, open, pointOf, select, test } from './scope.js';
+
+const told = (page, words) => expect(page.locator('#headline')).toContainText(words);
+
+/** Opens the classroom. The result presses a control, and counts. */
+async function openClassroom(page) {
+  await open(page, '?speed=1#scenario=classroom');
+  await told(page, 'timers are held');
+  const act = async (name, words) => {
+    act.count += 1;
+    await page.getByRole('button', { name }).or(page.getByRole('switch', { name })).click();
+    await told(page, words);
+    await button(page, 'Play').waitFor();
+  };
+  act.count = 0;
+  return act;
+}
+
+test('a split vote takes four actions', async ({ page }) => {
+  const act = await openClassroom(page);
+  await act('Crash n1', 'Click a timer');
+  await act('Build a wall between n3 and n4', 'wall');
+  await act('Time out n2', 'n2 has not won');
+  await act('Time out n5', 'A split vote: n2 and n5');
+  await expect(page.locator('.stage').getByText('voted for n5')).toBeVisible();
+});
+
+test('figure 8 takes at most 25 actions', async ({ page }) => {
+  test.slow();
+  const act = await openClassroom(page);
+  await act('Build a wall between n2 and n3', 'wall');
+  await act('Write 10', 'Only 2 of 5');
+  await act('Crash n1', 'Click a timer');
+  await act('Time out n5', 'n5 has a majority');
+  await act('Build a wall between n4 and n5', '');
+  await act('Crash n5', '');
+  await act('Remove the wall between n2 and n3', '');
+  await act('Restart n1', '');
+  await act('Time out n1', 'n1 has not won');
+  await act('Time out n1', 'n1 has a majority');
+  await act(/^Continue/, 'older term');
+  expect((await nodesWith(page, 'open', '= 10')).length).toBeGreaterThanOrEqual(3);
+  await act('Crash n1', '');
+  await act('Remove the wall between n4 and n5', '');
+  await act('Restart n5', '');
+  await act('Time out n5', 'n5 has not won');
+  await act('Time out n5', 'n5 has a majority');
+  await act(/^Continue/, 'replaces its entry 7 of term 6');
+  expect(act.count).toBeLessThanOrEqual(25);
+});
+
+test('a follower that hears its leader refuses its vote, until the timers run again', async ({
+  page,
+}) => {
+  const act = await openClassroom(page);
+  await act('Time out n3', '');
+  await expect(page.locator('#captions')).toContainText('it still hears a leader');
+  await act('Crash n1', 'Click a timer');
+  await page.getByRole('switch', { name: 'Hold timers' }).click();
+  await expect(page.locator('#captions')).toContainText('has a majority of the votes');
+});
+
+test('in the story, a drag builds a wall, and a click removes it', async ({ page }) => {
+  await open(page, '?speed=10');
+  const { x, y } = await pointOf(page.locator('.gap-handle .strip').nth(1));
+  await page.mouse.move(x, y - 40);
+  await page.mouse.down();
+  await page.mouse.move(x, y + 40, { steps: 3 });
+  await page.mouse.up();
+  await button(page, 'Remove the wall between n2 and n3').click();
+  await expect(page.locator('.stage .wall')).toHaveCount(0);
+  await expect(page.locator('#captions')).toContainText('n1 and n2 cannot reach n3, n4 and n5');
+});
+
+test('on a phone, two taps put two nodes against three', async ({ page }) => {
+  await page.setViewportSize({ width: 375, height: 667 });
+  await open(page, '?speed=10#scenario=classroom');
+  await select(page, 'node:2');
+  await button(page, 'Wall').click();
+  await expect(button(page, 'Remove the wall between n2 and n3')).toBeInViewport();
+});
+
+test('the classroom is accessible', { tag: '@nightly' }, async ({ page }) => {
+  const act = await openClassroom(page);
+  await act('Build a wall between n2 and n3', 'wall');
+  await expectAccessible(page);
+});

@@ -1,0 +1,116 @@
+// The course: its path, its ticks, and the question that each lesson asks.
+
+import { expectAccessible } from './axe.js';
+import { answersOf, button, expect, finishLesson, open, runPhases, test } from './scope.js';
+
+const mainButton = (page, label) => page.locator('#next', { hasText: label });
+const openCourse = (page) => page.getByRole('button', { name: /^Course/ }).click();
+
+test('the main button leads through the course, and each ending fits a phone', async ({ page }) => {
+  test.slow();
+  await page.setViewportSize({ width: 375, height: 667 });
+  await open(page, '?speed=100#scenario=one-write');
+  const overflow = () => page.locator('.stage').evaluate((it) => it.scrollHeight - it.clientHeight);
+  const titles = new Set();
+  const finish = async (next) => {
+    await expect(answersOf(page).last()).toBeInViewport({ ratio: 1 });
+    await finishLesson(page);
+    await expect(page.getByTestId('result')).toBeInViewport({ ratio: 1 });
+    await expect(page.locator('#violation')).toBeHidden();
+    await expect.poll(overflow).toBe(0);
+    titles.add(await page.locator('#question').textContent());
+    await mainButton(page, next).click();
+  };
+  const take = async (lessons) => {
+    for (let i = 0; i < lessons; i += 1) {
+      await finish('Switch it off');
+      await finish('Next lesson');
+    }
+  };
+  await finish('Next lesson');
+  await take(11);
+  await runPhases(page, 4);
+  await page.getByRole('link', { name: 'Next: the rules of a split' }).click();
+  await take(3);
+  await expect(page).toHaveURL(/#scenario=challenge-throughput$/);
+  expect(titles.size).toBe(15);
+  await openCourse(page);
+  await expect(page.locator('#course-list .done')).toHaveCount(16);
+});
+
+test('the next visit has the ticks, and continues the course', async ({ page }) => {
+  await open(page, '?speed=100#scenario=why-majority');
+  await finishLesson(page);
+  await openCourse(page);
+  await expect(page.locator('#course-list .done')).toHaveCount(0);
+  await expect(page.locator('#course-list [aria-current]')).toContainText(
+    'Why wait for a majority?',
+  );
+  await page.keyboard.press('Escape');
+  await mainButton(page, 'Switch it off').click();
+  await finishLesson(page);
+  await expect(page.getByTestId('endings').getByRole('definition')).toHaveText([
+    'reads 20',
+    'reads 10, not 20',
+  ]);
+
+  await open(page);
+  await expect(page.locator('body')).toHaveAttribute('data-phase', '1');
+  await expect(page.locator('#course')).toContainText('1/19');
+  await page.getByRole('link', { name: 'Continue the course' }).click();
+  await expect(page.locator('#question')).toContainText('Why flush to disk');
+});
+
+for (const query of ['', '&lecture', '&embed']) {
+  test(`the keyboard answers a question, or skips it: ${query || 'page'}`, async ({ page }) => {
+    await page.setViewportSize(
+      query === '&embed' ? { width: 600, height: 360 } : { width: 1280, height: 720 },
+    );
+    const [headline, result] = [page.locator('#headline'), page.getByTestId('result')];
+    const ask = async () => {
+      await open(page, `?speed=10${query}#scenario=why-old-term`);
+      await expect(answersOf(page)).toHaveCount(3);
+      await expect(answersOf(page).last()).toBeInViewport({ ratio: 1 });
+    };
+    await ask();
+    await page.keyboard.press('2');
+    await expect(result).toHaveText(/^You were right\. Voters compare last terms/);
+    await ask();
+    await answersOf(page).first().press('Enter');
+    await expect(result).toHaveText(/^Not quite\. n3 voted for n5/);
+    await expect(result).toBeInViewport({ ratio: 1 });
+    await ask();
+    await page.keyboard.press('ArrowDown');
+    await expect(headline).toHaveAttribute('data-caption', 'waits');
+    await expect(answersOf(page)).toHaveCount(0);
+    await expect(result).toBeHidden();
+  });
+}
+
+test('"Try it yourself" keeps the moment, and drops the rest of the lesson', async ({ page }) => {
+  await open(page, '?speed=10#scenario=why-log-check');
+  await expect(answersOf(page)).toHaveCount(3);
+  await button(page, 'Try it yourself').click();
+  await expect(answersOf(page)).toHaveCount(0);
+  await button(page, 'Time out n2').click();
+  await expect(page.locator('#headline')).toContainText('n2 has a majority of the votes');
+  await button(page, 'Restart the lesson').click();
+  await expect(answersOf(page)).toHaveCount(3);
+});
+
+for (const [colorScheme, width] of [
+  ['light', 1280],
+  ['dark', 375],
+]) {
+  test(`a question and its result are accessible: ${colorScheme}`, { tag: '@nightly' }, async ({
+    page,
+  }) => {
+    await page.emulateMedia({ colorScheme });
+    await page.setViewportSize({ width, height: 720 });
+    await open(page, '?speed=10#scenario=why-vote-off');
+    await expect(answersOf(page).first()).toBeVisible();
+    await expectAccessible(page);
+    await finishLesson(page);
+    await expectAccessible(page);
+  });
+}
