@@ -200,7 +200,7 @@ pub(super) const OLD_TERM: Lesson = Lesson {
         ..COMMON
     },
     rule: Some(Rule {
-        label: "Count current-term entries only",
+        label: "Count only the current term",
         switch: Switch::Plant(Plant::OldEntryCounted),
         instead: "The leader answers a retry as soon as a majority has its entry, whatever the term.",
     }),
