@@ -313,6 +313,15 @@ export class Session {
     return isDecisive && AT_ONCE.includes(type);
   }
 
+  /**
+   * Submits the first commands of an action, and keeps the run at this moment for its last one.
+   * @param {Command[]} commands
+   */
+  submitAtOnce(commands) {
+    if (commands.length > 0) this.pause();
+    for (const command of commands) this.submit(command);
+  }
+
   /** Leaves the script of a lesson at this moment, and holds the timers. */
   takeOver() {
     return this.#whilePaused('takeOver');

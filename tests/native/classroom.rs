@@ -86,10 +86,18 @@ fn held_timers_start_no_election_until_they_are_released() {
         class.give("crash n1; crash n2; write 1 10; after 1 s restart n2; wait 12 s");
         assert_eq!(class.leaders(), [0; 0]);
         assert!(class.run().view().replicas.iter().all(|it| it.term == 6));
-        class.give("release_timers; wait 5 s");
+        class.give("release_timers; wait 10 s");
         assert_eq!((class.leaders().len(), class.run().operations_ended()), (1, 1));
         class.assert_true("released");
     }
+}
+
+#[test]
+fn a_leader_without_a_majority_steps_down_once_the_timers_run() {
+    let mut class = Class::open(7);
+    class.give("separate groups=n1,n2; after 5 s release_timers");
+    assert!(class.wait_for("stepped-down").contains("n1"));
+    class.assert_true("stepped down");
 }
 
 #[test]
@@ -134,6 +142,36 @@ fn a_refused_vote_names_its_reason() {
 }
 
 #[test]
+fn a_leader_behind_a_wall_leads_beside_its_successor_until_they_meet() {
+    let mut class = Class::open(7);
+    class.give("separate groups=n1,n2; after 2 s write 1 10");
+    class.wait_for("minority");
+    class.give("wait 10 s");
+    assert!(class.checker.told.iter().any(|it| it.text.starts_with("n1 refuses the write")));
+    class.give("elect shard_a n4; wait 1 s");
+    assert_eq!(class.leaders(), [1, 4]);
+    class.give("heal");
+    class.wait_for("deposed");
+    class.assert_true("two leaders");
+}
+
+#[test]
+fn a_node_that_has_only_heard_of_a_campaign_has_not_voted() {
+    let mut class = Class::open(7);
+    class.give("isolate n5; elect shard_a n5; after 1 s heal; wait 2 s");
+    let replicas = class.run().view().replicas;
+    assert_eq!((replicas[0].term, &replicas[4].votes_granted[..]), (7, &[5][..]));
+}
+
+#[test]
+fn candidates_beside_a_working_leader_are_no_split_vote() {
+    let mut class = Class::open(7);
+    class.give("separate groups=n4,n5; after 4 s elect shard_a n5; elect shard_a n4; wait 1 s");
+    let topics: Vec<_> = class.checker.told.iter().map(|it| it.topic).collect();
+    assert!(topics.contains(&"vote") && !topics.contains(&"split-vote"), "{topics:?}");
+}
+
+#[test]
 fn a_split_vote_is_called_one() {
     for seed in 1..=20 {
         let mut class = Class::open(seed);
@@ -160,7 +198,10 @@ fn figure_8_can_be_staged_at_the_sentences_where_the_page_waits() {
         class.give("elect shard_a n1; after 600 ms elect shard_a n1");
         assert!(class.wait_for("old-entry").contains("have entry 7"), "seed {seed}");
         class.give("crash n1; heal; restart n5; wait 1100 ms; elect shard_a n5; after 600 ms elect shard_a n5");
-        assert!(class.wait_for("repaired").contains("its entry 7 of term 6"), "seed {seed}");
+        assert!(
+            class.wait_for("repaired").contains("entry 7 of term 6, although a majority"),
+            "seed {seed}"
+        );
         class.assert_true(&format!("seed {seed}"));
     }
 }
@@ -186,21 +227,14 @@ fn the_sentences_stay_true_under_random_actions() {
             };
             // A teacher also tries what is refused.
             drop(class.submit(command));
-            class.wait(Duration::from_micros([0, 3_000, 7_000, 700_000][rng.index(4)]));
+            class.wait(Duration::from_micros([0, 3_000, 7_000, 700_000, 2_000_000][rng.index(5)]));
         }
         class.assert_true(&format!("seed {seed}"));
         topics.extend(class.checker.told.iter().map(|it| it.topic));
     }
-    for topic in [
-        "held",
-        "split-vote",
-        "deposed",
-        "stepped-down",
-        "first-commit",
-        "repaired",
-        "minority",
-        "not-won",
-    ] {
+    for topic in
+        ["held", "split-vote", "deposed", "first-commit", "repaired", "minority", "not-won"]
+    {
         assert!(topics.contains(topic), "{topic}");
     }
 }

@@ -3,13 +3,19 @@
 import { expectAccessible } from './axe.js';
 import { button, expect, nodesWith, open, pointOf, select, test } from './scope.js';
 
+/** @import { Page } from '@playwright/test' */
+
+/** @type {(page: Page, words: string) => Promise<void>} */
 const told = (page, words) => expect(page.locator('#headline')).toContainText(words);
 
-/** Opens the classroom. The result presses a control, and counts. */
+/**
+ * Opens the classroom. The result presses a control, and counts.
+ * @param {Page} page
+ */
 async function openClassroom(page) {
   await open(page, '?speed=1#scenario=classroom');
   await told(page, 'timers are held');
-  const act = async (name, words) => {
+  const act = async (/** @type {string | RegExp} */ name, words = '') => {
     act.count += 1;
     await page.getByRole('button', { name }).or(page.getByRole('switch', { name })).click();
     await told(page, words);
@@ -35,20 +41,20 @@ test('figure 8 takes at most 25 actions', async ({ page }) => {
   await act('Write 10', 'Only 2 of 5');
   await act('Crash n1', 'Click a timer');
   await act('Time out n5', 'n5 has a majority');
-  await act('Build a wall between n4 and n5', '');
-  await act('Crash n5', '');
-  await act('Remove the wall between n2 and n3', '');
-  await act('Restart n1', '');
+  await act('Build a wall between n4 and n5');
+  await act('Crash n5');
+  await act('Remove the wall between n2 and n3');
+  await act('Restart n1');
   await act('Time out n1', 'n1 has not won');
   await act('Time out n1', 'n1 has a majority');
   await act(/^Continue/, 'older term');
   expect((await nodesWith(page, 'open', '= 10')).length).toBeGreaterThanOrEqual(3);
-  await act('Crash n1', '');
-  await act('Remove the wall between n4 and n5', '');
-  await act('Restart n5', '');
+  await act('Crash n1');
+  await act('Remove the wall between n4 and n5');
+  await act('Restart n5');
   await act('Time out n5', 'n5 has not won');
   await act('Time out n5', 'n5 has a majority');
-  await act(/^Continue/, 'replaces its entry 7 of term 6');
+  await act(/^Continue/, 'its entry 7 of term 6, although a majority had it');
   expect(act.count).toBeLessThanOrEqual(25);
 });
 
@@ -56,7 +62,7 @@ test('a follower that hears its leader refuses its vote, until the timers run ag
   page,
 }) => {
   const act = await openClassroom(page);
-  await act('Time out n3', '');
+  await act('Time out n3');
   await expect(page.locator('#captions')).toContainText('it still hears a leader');
   await act('Crash n1', 'Click a timer');
   await page.getByRole('switch', { name: 'Hold timers' }).click();
@@ -73,6 +79,15 @@ test('in the story, a drag builds a wall, and a click removes it', async ({ page
   await button(page, 'Remove the wall between n2 and n3').click();
   await expect(page.locator('.stage .wall')).toHaveCount(0);
   await expect(page.locator('#captions')).toContainText('n1 and n2 cannot reach n3, n4 and n5');
+});
+
+test('undo takes a node back across the wall in one step', async ({ page }) => {
+  const act = await openClassroom(page);
+  await act('Build a wall between n2 and n3', 'wall');
+  await select(page, 'node:3');
+  await act('Cross the wall', 'n1, n2 and n3 from n4 and n5');
+  await page.keyboard.press('Control+z');
+  await expect(button(page, 'Remove the wall between n2 and n3')).toBeVisible();
 });
 
 test('on a phone, two taps put two nodes against three', async ({ page }) => {

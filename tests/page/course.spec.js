@@ -3,8 +3,12 @@
 import { expectAccessible } from './axe.js';
 import { answersOf, button, expect, finishLesson, open, runPhases, test } from './scope.js';
 
+/** @import { Locator, Page } from '@playwright/test' */
+
+/** @type {(page: Page, label: string) => Locator} */
 const mainButton = (page, label) => page.locator('#next', { hasText: label });
-const openCourse = (page) => page.getByRole('button', { name: /^Course/ }).click();
+const openCourse = (/** @type {Page} */ page) =>
+  page.getByRole('button', { name: /^Course/ }).click();
 
 test('the main button leads through the course, and each ending fits a phone', async ({ page }) => {
   test.slow();
@@ -12,8 +16,9 @@ test('the main button leads through the course, and each ending fits a phone', a
   await open(page, '?speed=100#scenario=one-write');
   const overflow = () => page.locator('.stage').evaluate((it) => it.scrollHeight - it.clientHeight);
   const titles = new Set();
-  const finish = async (next) => {
+  const finish = async (next = '') => {
     await expect(answersOf(page).last()).toBeInViewport({ ratio: 1 });
+    await expect.poll(overflow).toBe(0);
     await finishLesson(page);
     await expect(page.getByTestId('result')).toBeInViewport({ ratio: 1 });
     await expect(page.locator('#violation')).toBeHidden();
@@ -21,7 +26,7 @@ test('the main button leads through the course, and each ending fits a phone', a
     titles.add(await page.locator('#question').textContent());
     await mainButton(page, next).click();
   };
-  const take = async (lessons) => {
+  const take = async (lessons = 0) => {
     for (let i = 0; i < lessons; i += 1) {
       await finish('Switch it off');
       await finish('Next lesson');
@@ -98,10 +103,10 @@ test('"Try it yourself" keeps the moment, and drops the rest of the lesson', asy
   await expect(answersOf(page)).toHaveCount(3);
 });
 
-for (const [colorScheme, width] of [
+for (const [colorScheme, width] of /** @type {const} */ ([
   ['light', 1280],
   ['dark', 375],
-]) {
+])) {
   test(`a question and its result are accessible: ${colorScheme}`, { tag: '@nightly' }, async ({
     page,
   }) => {

@@ -1,7 +1,7 @@
 // The handles on the stage: one in each gap between two nodes, which builds or removes a wall, and with the classroom's
 // tools one on each election timer. A drag along a gap builds a wall too.
 
-import { renderSvg } from '../dom.js';
+import { byId, renderSvg } from '../dom.js';
 import { nodeName } from '../format.js';
 import { shardName } from '../selection.js';
 import { buildWall, removeWall, sidesOf } from '../sides.js';
@@ -58,7 +58,10 @@ export class Handles {
       const hasWall = !sides.some((side) => side.includes(left) && side.includes(right));
       return this.#drawGap(left, right, hasWall, isOpen, geometry);
     });
+    const hadFocus = handles.contains(document.activeElement);
     renderSvg([gaps, isOpen ? this.#drawTimers(view, geometry) : nothing], handles);
+    // A node that has won has no timer, and the keyboard must not lose its place.
+    if (hadFocus && !handles.contains(document.activeElement)) byId('next').focus();
   }
 
   /**
@@ -123,7 +126,7 @@ export class Handles {
     const commands = hasWall
       ? removeWall(sides, index, view)
       : [buildWall(geometry.size.order, node)];
-    for (const command of commands.slice(0, -1)) this.session.submit(command);
+    this.session.submitAtOnce(commands.slice(0, -1));
     for (const command of commands.slice(-1)) this.session.submitAndShow(command);
   }
 }

@@ -83,7 +83,7 @@ export class Tools {
       (button.command.type === 'split' && this.scene.geometry?.isStacked)
     )
       this.store.set(selectionFor(view, 'none:0'));
-    for (const command of button.before) this.session.submit(command);
+    this.session.submitAtOnce(button.before);
     if (staysPaused) this.session.submit(button.command);
     else this.session.submitAndAnswer(button.command);
   }

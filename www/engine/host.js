@@ -355,7 +355,10 @@ export class EngineHost {
     const { run, reporter } = this.#now;
     const { isInPast } = run.position;
     // A command is what ends a lesson, also one that holds the timers itself.
-    await this.runScript(`${run.commentary()?.holdsTimers ? 'release_timers' : ''}\nhold_timers`, false);
+    await this.runScript(
+      `${run.commentary()?.holdsTimers ? 'release_timers' : ''}\nhold_timers`,
+      false,
+    );
     if (isInPast) this.#engine.renameBranch(this.#currentBranch, 'Your own run');
     run.advance({ to: 'time', at: run.position.timeNs + 1 }, NO_STOPS, Number.POSITIVE_INFINITY);
     return reporter.reportBranch();

@@ -1229,7 +1229,9 @@ export type Quorum = {
   /** What the counted voters have done, such as `have it on disk`. */
   claim: string,
   /** Whether a majority does not commit the entry, because it is from an older term than the leader. */
-  isOfOldTerm: boolean, };
+  isOfOldTerm: boolean,
+  /** Whether a later leader has another entry in its place, so that no count can commit it. */
+  isReplaced: boolean, };
 
 export type RangeComparison = {
   /** First key. */
@@ -1771,7 +1773,7 @@ export type Timeline = {
   /** The changes in the availability of keys. */
   changes: Array<AvailabilityChange>, };
 
-export type Topic = "" | "add-learner" | "answer" | "applied" | "apply-split" | "balancing" | "benefit" | "campaign" | "caught-up" | "child-leads" | "clocks" | "commit" | "compacted" | "confirming" | "copied" | "crash" | "deposed" | "destroy" | "diverged" | "drain" | "dropped" | "ending" | "first-commit" | "goal" | "half-lost" | "healed" | "held" | "hot" | "is-hot" | "isolated" | "joint" | "late" | "leader" | "leads" | "learner-given-up" | "leave-joint" | "lesson" | "load" | "logged" | "majority" | "merge-absorb" | "merge-cancelled" | "merge-confirm" | "merged" | "merge-decide" | "merge-freeze" | "merge-propose" | "merge-start" | "minority" | "moved" | "move-requested" | "not-carried-out" | "not-resent" | "not-won" | "old-entry" | "overwritten" | "own-learners" | "own-split" | "pre-vote" | "promote" | "propose-split" | "refused" | "remove" | "repaired" | "replacing" | "request" | "resent" | "restart" | "room" | "script-waits" | "separated" | "silence" | "slept" | "snapshot" | "split" | "split-lost" | "split-requested" | "split-vote" | "stale-read" | "stale-route" | "start" | "stepped-down" | "stuck" | "timers" | "transfer" | "transfer-failed" | "transfer-requested" | "two-shards" | "verdict" | "vote" | "woke" | "won" | "won-back" | "written";
+export type Topic = "" | "add-learner" | "answer" | "applied" | "apply-split" | "balancing" | "benefit" | "campaign" | "caught-up" | "child-leads" | "clocks" | "commit" | "compacted" | "confirming" | "copied" | "crash" | "deposed" | "destroy" | "diverged" | "drain" | "dropped" | "ending" | "first-commit" | "goal" | "half-lost" | "healed" | "held" | "hot" | "is-hot" | "isolated" | "joint" | "late" | "leader" | "leads" | "learner-given-up" | "lease-ended" | "leave-joint" | "lesson" | "load" | "logged" | "majority" | "merge-absorb" | "merge-cancelled" | "merge-confirm" | "merged" | "merge-decide" | "merge-freeze" | "merge-propose" | "merge-start" | "minority" | "moved" | "move-requested" | "not-carried-out" | "not-resent" | "not-won" | "old-entry" | "overwritten" | "own-learners" | "own-split" | "pre-vote" | "promote" | "propose-split" | "refused" | "remove" | "repaired" | "replacing" | "request" | "resent" | "restart" | "room" | "script-waits" | "separated" | "silence" | "slept" | "snapshot" | "split" | "split-lost" | "split-requested" | "split-vote" | "stale-read" | "stale-route" | "start" | "stepped-down" | "stuck" | "timers" | "transfer" | "transfer-failed" | "transfer-requested" | "two-shards" | "verdict" | "vote" | "woke" | "won" | "won-back" | "written";
 
 export type Traffic = {
   /** The kind. */

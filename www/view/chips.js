@@ -356,7 +356,8 @@ function tasksOf(replica, view) {
   }
   if (role === 'learner') return lagTexts(replica, view) ?? ['has no vote'];
   if (role === 'leader' && shard.handover === 'frozen') return ['frozen for a merge', 'frozen'];
-  if (role === 'leader' && shard.handover === 'transfer') return ['transfer under way', 'transfer'];
+  if (role === 'leader' && shard.handover === 'transfer' && shard.availability === 'readable')
+    return ['transfer under way', 'transfer'];
   if (role === 'leader' && shard.availability !== 'writable') return ['writes wait', 'waits'];
   return null;
 }

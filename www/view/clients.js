@@ -270,7 +270,8 @@ export class Clients {
  * @param {Operations} recent
  */
 function summary({ operations, fromNs, toNs }) {
-  if (operations.length === 0) return 'No client sent a request.';
+  if (operations.length === 0)
+    return `No client sent a request in the last ${span(toNs - fromNs)}.`;
   const waiting = operations.filter(({ status }) => status === 'waiting').length;
   const ended = plural(operations.length - waiting, 'operation', 'operations');
   const wait = waiting > 0 ? `, and ${count(waiting)} still waiting` : '';

@@ -16,7 +16,7 @@ const STATES = {
   open: 'not known to be committed',
   committed: 'committed',
   void: 'committed, without effect',
-  doomed: 'never committed',
+  doomed: 'replaced by a later leader',
 };
 
 /**
@@ -189,15 +189,15 @@ function bandsOf(voters, order, boxOf, margin) {
  * The count of a quorum, from the longest wording to the shortest.
  * @type {(quorum: Quorum, name: string, order: number[]) => string[]}
  */
-function labelsOf({ nodes, counted, needed, claim, isOfOldTerm }, name, order) {
+function labelsOf({ nodes, counted, needed, claim, isOfOldTerm, isReplaced }, name, order) {
   const dots = order.map((it) => (counted.includes(it) ? '●' : nodes.includes(it) ? '○' : ''));
   const count = `${dots.join('')} ${counted.length} of ${nodes.length}`;
-  const [long, short] =
-    counted.length < needed
-      ? [`, but ${needed} are needed`, `, needs ${needed}`]
-      : isOfOldTerm
-        ? [': a majority, but not committed', ', not committed']
-        : [': a majority ✓', ' ✓'];
+  const enough = isOfOldTerm
+    ? [': a majority, but not committed', ', not committed']
+    : [': a majority ✓', ' ✓'];
+  const open =
+    counted.length < needed ? [`, but ${needed} are needed`, `, needs ${needed}`] : enough;
+  const [long, short] = isReplaced ? ['. The leader has another one', ', replaced'] : open;
   const [voters, who] = [name && `${name} voters `, counted.map(nodeName).join(', ')];
   const whole = voters + count + (name && who ? ` (${who})` : ` ${claim}`) + long;
   return [whole, voters + count + short, `${name} ${count}${short}`, `${name} ${count}`];

@@ -108,7 +108,9 @@ export function nextAction(state) {
   const remedies = remediesFor(view, state.commentary);
   if (scenario && !(headlineOf(state)?.topic === 'script-waits' && remedies.length > 0)) {
     if (isRunningScript) {
-      const about = playing ? 'Stay at this sentence' : 'Go on to the answer';
+      const isLeft = state.commentary?.lesson && !state.commentary.followsLesson;
+      const ahead = isLeft ? 'Run the rest of the script' : 'Go on to the answer';
+      const about = playing ? 'Stay at this sentence' : ahead;
       return { label: playing ? 'Wait here' : 'Continue', about, busy: false, plays: true };
     }
     return state.commentary?.lesson && state.commentary.owesAnswer

@@ -104,7 +104,7 @@ const QUESTIONS = [
   ],
   [
     'How do I stage figure 8 of the Raft paper?',
-    'Build a wall after n2, write, and crash n1. Time out n5. When it has won, build a wall before it, and crash it. Remove the first wall, restart n1, and time it out until it wins. Continue until three nodes have the write, and crash n1. Remove the other wall, restart n5, time it out until it wins, and continue.',
+    'Build a wall between n2 and n3, write, and crash n1. Time out n5. When it has won, build a wall to its left, and crash it. Remove the first wall, restart n1, and time it out until it wins. Continue until three nodes have the write, and crash n1. Remove the other wall, restart n5, time it out until it wins, and continue.',
     'classroom',
   ],
 ];

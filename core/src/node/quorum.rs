@@ -24,18 +24,20 @@ impl Node {
             // deposes only the leaders that had no quorum before the pause.
             let elapsed = context.runtime.now().since(before);
             let pause = if elapsed > interval * 2 { elapsed } else { Duration::ZERO };
-            self.depose_leaders_without_quorum(pause);
-            self.cancel_overdue_merges();
-            if !self.holds_timers() {
-                self.awake_replicas().iter().for_each(Replica::hand_over_if_slow);
-                self.hand_over_if_stalled();
-                self.campaign_where_leaderless(interval);
+            if self.holds_timers() {
+                self.cancel_overdue_merges();
+                continue;
             }
+            self.depose_leaders_without_quorum(pause);
+            self.awake_replicas().iter().for_each(Replica::hand_over_if_slow);
+            self.hand_over_if_stalled();
+            self.cancel_overdue_merges();
+            self.campaign_where_leaderless(interval);
         }
     }
 
     /// Holds the election timers of all replicas, including later ones, or releases them. Meanwhile, the node starts
-    /// no election and no transfer by itself.
+    /// no election and no transfer by itself, and no leader steps down for lack of a quorum.
     #[doc(hidden)]
     pub fn hold_timers(&self, hold: bool) {
         self.0.context.holds_timers.set(hold);

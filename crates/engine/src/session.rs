@@ -120,6 +120,17 @@ fn is_manual(given: &RecordedCommand) -> bool {
     !given.by_script && !given.timed.command.is_narration()
 }
 
+/// Whether two commands belong to one change of a partition, which first heals links. Undo takes them back together.
+fn moves_wall(first: &RecordedCommand, next: &RecordedCommand) -> bool {
+    use Command::{Heal, HealLink, HealNode, Separate};
+    is_manual(first)
+        && (first.timed.fired, first.timed.time_ns) == (next.timed.fired, next.timed.time_ns)
+        && matches!(
+            (&first.timed.command, &next.timed.command),
+            (Heal | HealNode { .. }, Separate { .. }) | (HealLink(_), HealLink(_))
+        )
+}
+
 impl<C: SimulatedCluster> Session<C> {
     /// A run at its start. If the options name a scenario, the run follows its script.
     ///
@@ -291,9 +302,11 @@ impl<C: SimulatedCluster> Session<C> {
     #[must_use]
     pub fn last_command_before(&self, now: Moment) -> Option<SeekTarget> {
         let Branch { given, scripts, .. } = self.tree.current();
-        let mut given = given.iter().take(now.commands).enumerate();
-        let command = given.rfind(|(_, given)| is_manual(given)).map(|(commands, given)| {
-            let (fired, time_ns) = (given.timed.fired, given.timed.time_ns);
+        let last = given.iter().take(now.commands).rposition(is_manual);
+        let command = last.map(|last| {
+            let commands =
+                (1..=last).rfind(|at| !moves_wall(&given[at - 1], &given[*at])).unwrap_or(0);
+            let (fired, time_ns) = (given[commands].timed.fired, given[commands].timed.time_ns);
             Moment { fired, time_ns, commands, ..Moment::default() }
         });
         let is_later = |script: &&StartedScript| {

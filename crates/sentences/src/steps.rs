@@ -350,6 +350,7 @@ impl Claim<'_> {
         let is_writable = shard.availability == Availability::Writable;
         Some(match self.topic {
             "stepped-down" => self.happens("stepped_down") && !ledger.leads(nodes[0], None),
+            "lease-ended" => on(nodes[0]).is_some_and(|r| r.role == RoleView::Leader && r.election_left_permille == Some(0)),
             "deposed" => on(nodes[0]).is_some_and(|r| r.role != RoleView::Leader && r.term == self.numbers[0]),
             "split-vote" => {
                 let has_lost = |r: &ReplicaView| {

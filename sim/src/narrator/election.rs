@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use super::nodes::Nodes;
 use super::step::{ElectionStep, Step};
+use super::write_path::reached;
 use crate::cluster::Cluster;
 use crate::observer::ClusterHistory;
 use crate::stage::{LessonPast, NoVote};
@@ -155,7 +156,9 @@ fn step_of(
             from: Endpoint::Node(from),
             to: Endpoint::Node(to),
             ..
-        } if passes_votes(from, to, shard, cluster) => (kind, reply, from, to),
+        } if passes_votes(from, to, shard, cluster) || !reply && cluster.holds_timers() => {
+            (kind, reply, from, to)
+        }
         _ => return None,
     };
     if kind == MessageKind::PreVote {
@@ -188,16 +191,18 @@ fn split_vote(shard: ShardId, cluster: &Cluster) -> Option<ElectionStep> {
             Some(vote) if vote.0 == term => vote.1 == own.replica,
             _ => passes_votes(own.node, voter.address.node, shard, cluster),
         };
-        let voters = candidate.descriptor.iter().flat_map(|it| &it.members).filter(|it| it.voter);
-        2 * replicas.iter().filter(may_vote).count() <= voters.count()
+        2 * replicas.iter().filter(may_vote).count() <= voters_of(candidate)
     };
     let is_over = !cluster.wire.in_flight(|mut all| {
         (&mut all).any(|(it, _)| it.shard == Some(shard) && it.payload.kind() == MessageKind::Vote)
     });
-    let has_leader = replicas
-        .iter()
-        .filter_map(|it| it.raft.as_ref())
-        .any(|it| (it.role, it.term) == (Role::Leader, term));
+    // Then the candidates have lost to a wall, and not to each other.
+    let has_leader = replicas.iter().any(|it| {
+        let is_working = || 2 * reached(shard, it.address.node, cluster) > voters_of(it);
+        it.raft
+            .as_ref()
+            .is_some_and(|raft| raft.role == Role::Leader && (raft.term == term || is_working()))
+    });
     let candidates: Nodes =
         replicas.iter().filter(is_candidate).map(|it| it.address.node).collect();
     (is_over
@@ -205,6 +210,10 @@ fn split_vote(shard: ShardId, cluster: &Cluster) -> Option<ElectionStep> {
         && candidates.len() > 1
         && replicas.iter().filter(is_candidate).all(has_lost))
     .then_some(ElectionStep::SplitVote(candidates, term))
+}
+
+fn voters_of(replica: &ReplicaStatus) -> usize {
+    replica.descriptor.iter().flat_map(|it| &it.members).filter(|it| it.voter).count()
 }
 
 fn passes_votes(from: NodeId, to: NodeId, shard: ShardId, cluster: &Cluster) -> bool {

@@ -127,15 +127,13 @@ impl Narrator {
         self.told.iter().filter(|told| told.is_story()).map(ToldStep::caption).collect()
     }
 
-    /// Takes those voters from each candidate's count that have adopted its vote only after refusing it.
+    /// Takes those voters from each candidate's count that have stored its vote without sending it.
     pub(crate) fn remove_refused_votes(&self, view: &mut View) {
         let Some(past) = &self.lesson_past else { return };
         for candidate in view.replicas.iter_mut().filter(|it| !it.votes_granted.is_empty()) {
             let granted = candidate.votes_granted.iter().copied();
             candidate.votes_granted = granted
-                .filter(|it| {
-                    past.refusal(NodeId(*it), NodeId(candidate.node), candidate.term).is_none()
-                })
+                .filter(|it| past.has_granted(NodeId(*it), NodeId(candidate.node), candidate.term))
                 .collect();
         }
     }

@@ -10,7 +10,7 @@ use shardscope_core::id::{ClientId, NodeId, ShardId};
 use shardscope_core::key::{Key, KeyRange};
 use shardscope_core::placement::{NodeState, RequestResult};
 use shardscope_core::raft::types::Entry;
-use shardscope_core::traffic::MessageKind;
+use shardscope_core::traffic::{ExternalPeer, MessageKind};
 
 pub(crate) enum Step {
     Phase(PhaseStep),
@@ -78,7 +78,7 @@ pub(crate) enum PhaseResult {
 #[derive(Clone, Copy)]
 pub(crate) enum Background {
     Crashed(NodeId),
-    /// With held timers, after which no node leads.
+    /// With held timers, after which no node leads, but a majority runs.
     LeftLeaderless(NodeId),
     Restarted(NodeId),
     Isolated(NodeId),
@@ -99,21 +99,21 @@ pub(crate) enum Background {
 
 impl Background {
     pub(super) fn of(command: &Command, cluster: &Cluster) -> Option<Self> {
-        let has_leader = || {
-            cluster
-                .replicas()
-                .iter()
-                .filter_map(|it| it.raft.as_ref())
-                .any(|it| it.role == Role::Leader)
+        let needs_election = || {
+            let roles: Vec<_> =
+                cluster.replicas().iter().filter_map(|it| Some(it.raft.as_ref()?.role)).collect();
+            !roles.contains(&Role::Leader) && 2 * roles.len() > usize::from(cluster.options.voters)
         };
         Some(match *command {
-            Command::Crash { node } if cluster.holds_timers() && !has_leader() => {
+            Command::Crash { node } if cluster.holds_timers() && needs_election() => {
                 Self::LeftLeaderless(node)
             }
             Command::Crash { node } => Self::Crashed(node),
             Command::Restart { node } => Self::Restarted(node),
-            Command::Isolate { node } => Self::Isolated(node),
-            Command::Separate { .. } => {
+            Command::Isolate { node } if cluster.wire.is_connected(node, ExternalPeer::Clients) => {
+                Self::Isolated(node)
+            }
+            Command::Isolate { .. } | Command::Separate { .. } => {
                 let sides = connected_groups(cluster);
                 let (first, others) = sides.split_first().filter(|_| sides.len() > 1)?;
                 let nodes = |ids: &[u16]| ids.iter().copied().map(NodeId).collect();
@@ -205,6 +205,8 @@ pub(crate) enum ElectionStep {
 
 pub(crate) enum TakeoverStep {
     SteppedDown(NodeId),
+    /// With held timers, a leader without a majority stays, but refuses writes.
+    LeaseEnded(NodeId),
     /// The leader has seen this higher term.
     Deposed(NodeId, u64),
     /// A majority has this entry of an older term, but none of the leader's own.
@@ -215,8 +217,8 @@ pub(crate) enum TakeoverStep {
     },
     /// The leader has applied its empty entry, which has this index.
     FirstCommit(NodeId, u64),
-    /// The node has replaced this entry with the leader's.
-    Overwritten(NodeId, Entry),
+    /// A follower has lost this entry. The flag says whether a majority had it.
+    Overwritten(NodeId, Entry, bool),
 }
 
 pub(crate) enum DrainStep {

@@ -1,5 +1,7 @@
 //! Follows what an election does to the old leader and to the logs, in a run that shows every entry.
 
+use std::time::Duration;
+
 use litemap::LiteMap;
 
 use super::step::{Step, TakeoverStep};
@@ -8,7 +10,7 @@ use crate::cluster::Cluster;
 use crate::stage::log_of;
 use shardscope_core::event::{EntryKind, EventKind, Role};
 use shardscope_core::id::{NodeId, ShardId};
-use shardscope_core::raft::types::{Entry, EntryPayload};
+use shardscope_core::raft::types::{Entry, EntryPayload, LogId};
 use shardscope_core::traffic::{Endpoint, MessageKind};
 
 /// More entries than a run without load leaves uncommitted.
@@ -23,6 +25,10 @@ pub(super) struct Takeovers {
     tails: LiteMap<(ShardId, NodeId), Vec<Entry>>,
     /// The term in which an overwritten entry was told last. Other followers lose theirs without a word.
     overwritten_in: u64,
+    /// The last term whose leader was told to refuse a write.
+    refused_in: u64,
+    /// The last entry of an older term that has reached a majority.
+    on_majority: Option<LogId>,
 }
 
 /// A new leader, until it has committed its first entry.
@@ -78,9 +84,25 @@ impl Takeovers {
                 to: Endpoint::Node(node),
                 ..
             } => self.overwritten(node, shard, cluster)?,
+            EventKind::MessageDelivered {
+                kind: MessageKind::Write,
+                shard: Some(shard),
+                to: Endpoint::Node(node),
+                reply: false,
+                ..
+            } if cluster.holds_timers() => self.refusal(node, shard, cluster)?,
             _ => return None,
         };
         Some(Step::Takeover(event.shard()?, step))
+    }
+
+    /// The first write that reaches a leader after its lease has ended.
+    fn refusal(&mut self, node: NodeId, shard: ShardId, cluster: &Cluster) -> Option<TakeoverStep> {
+        let term = *self.leaders.get(&(shard, node))?;
+        let lease = Duration::from_millis(cluster.options.election_timeout_ms.1);
+        let has_ended = cluster.running_replica(node, shard)?.since_quorum_ack? >= lease;
+        (has_ended && std::mem::replace(&mut self.refused_in, term) != term)
+            .then_some(TakeoverStep::LeaseEnded(node))
     }
 
     /// Reads a log again, and returns the first entry that another one has replaced.
@@ -101,8 +123,9 @@ impl Takeovers {
             *before = now;
         }
         let (lost, term) = (lost?, cluster.running_replica(node, shard)?.raft?.term);
+        let had_majority = self.on_majority == Some(lost.log_id);
         (std::mem::replace(&mut self.overwritten_in, term) < term)
-            .then_some(TakeoverStep::Overwritten(node, lost))
+            .then_some(TakeoverStep::Overwritten(node, lost, had_majority))
     }
 
     /// The situation of figure 8 in the Raft paper: a majority has an old entry, but not the leader's own.
@@ -118,7 +141,9 @@ impl Takeovers {
         };
         let (flushed, voters) =
             majority(old_entry.as_ref()?).filter(|_| majority(own).is_none())?;
-        Some(TakeoverStep::OldEntry { entry: old_entry.take()?, flushed, voters })
+        let entry = old_entry.take()?;
+        self.on_majority = Some(entry.log_id);
+        Some(TakeoverStep::OldEntry { entry, flushed, voters })
     }
 }
 

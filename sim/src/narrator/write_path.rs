@@ -93,7 +93,7 @@ fn leads(node: NodeId, shard: ShardId, cluster: &Cluster) -> bool {
 }
 
 /// The number of replicas that can store a leader's entries, its own included.
-fn reached(shard: ShardId, leader: NodeId, cluster: &Cluster) -> usize {
+pub(super) fn reached(shard: ShardId, leader: NodeId, cluster: &Cluster) -> usize {
     cluster
         .nodes
         .iter()

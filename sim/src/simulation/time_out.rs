@@ -36,8 +36,9 @@ impl Simulation {
                 .or(cluster.holds_timers().then_some(Duration::ZERO))?;
             Some(match replica.raft?.role {
                 Role::Follower => (lease + CAMPAIGN).saturating_sub(silence),
-                Role::Leader => lease + heartbeat,
-                Role::Candidate | Role::Learner => Duration::ZERO,
+                // It steps down, and its followers then wait for its lease to end.
+                Role::Leader if !cluster.holds_timers() => lease + heartbeat,
+                Role::Leader | Role::Candidate | Role::Learner => Duration::ZERO,
             })
         };
         let replicas =

@@ -140,7 +140,7 @@ impl Exchange {
         let note = match (self.outcome, self.answer.and(self.reached)) {
             (None, _) => format!("for {time}"),
             (_, None) => format!("after {time}"),
-            _ if is_late => format!("waited {time} for a leader"),
+            _ if is_late => format!("took {time}, with an election"),
             (_, Some((_, shard))) if view.shards.len() > 1 => format!("from {shard}, in {time}"),
             (_, Some((node, _))) => format!("from {node}, in {time}"),
         };

@@ -178,8 +178,8 @@ impl Source<'_> {
             None if (is_subject || self.lesson.is_some()) && !self.has_flushed(replica, &entry) => {
                 ("in memory", state)
             }
-            None if index <= replica.applied && self.is_repeated(replica, &entry) => {
-                ("again", state)
+            None if self.is_repeated(replica, &entry) => {
+                (if index <= replica.applied { "again" } else { "retry" }, state)
             }
             None => ("", state),
         };

@@ -41,6 +41,8 @@ pub(super) struct NodePast {
     pub(super) campaigns: u32,
     /// Its last answer to each candidate: the term, and the reason if it refused.
     answers: LiteMap<NodeId, (u64, Result<(), NoVote>)>,
+    /// The sender of each request for a vote that it has not answered yet.
+    asked_by: Vec<NodeId>,
 }
 
 pub(super) enum Unflushed {
@@ -57,18 +59,24 @@ impl Unflushed {
 }
 
 impl LessonPast {
-    /// Why a voter has refused a candidate. A deposed leader adopts the candidate's vote later, but never sends it.
-    pub(crate) fn refusal(&self, voter: NodeId, candidate: NodeId, term: u64) -> Option<NoVote> {
+    /// Whether a voter has sent its vote. One that learns of the campaign from others stores that vote, but never does.
+    pub(crate) fn has_granted(&self, voter: NodeId, candidate: NodeId, term: u64) -> bool {
+        voter == candidate || self.answer(voter, candidate, term) == Some(Ok(()))
+    }
+
+    /// The same, or it is about to.
+    pub(super) fn grants(&self, voter: NodeId, candidate: NodeId, term: u64) -> bool {
+        self.has_granted(voter, candidate, term)
+            || self.nodes.get(&voter).is_some_and(|it| it.asked_by.contains(&candidate))
+    }
+
+    /// Why a voter has refused a candidate.
+    pub(super) fn refusal(&self, voter: NodeId, candidate: NodeId, term: u64) -> Option<NoVote> {
         self.answer(voter, candidate, term)?.err()
     }
 
     /// What a voter has answered a candidate in a term. It may have voted in a later one since.
-    pub(super) fn answer(
-        &self,
-        voter: NodeId,
-        candidate: NodeId,
-        term: u64,
-    ) -> Option<Result<(), NoVote>> {
+    fn answer(&self, voter: NodeId, candidate: NodeId, term: u64) -> Option<Result<(), NoVote>> {
         let (asked_in, answer) = self.nodes.get(&voter)?.answers.get(&candidate)?;
         (*asked_in == term).then_some(*answer)
     }
@@ -84,6 +92,8 @@ impl LessonPast {
             ..
         } = *event
         {
+            let asked_by = &mut self.nodes.entry(voter).or_default().asked_by;
+            asked_by.iter().position(|it| *it == node).map(|at| asked_by.remove(at));
             let refusal = || {
                 let why = NoVote::of(voter, node, shard, cluster, Some(self))?;
                 Some((cluster.running_replica(node, shard)?.raft?.term, Err(why)))
@@ -93,6 +103,16 @@ impl LessonPast {
             {
                 self.nodes.entry(voter).or_default().answers.insert(node, answer);
             }
+        }
+        if let EventKind::MessageDelivered {
+            kind: MessageKind::Vote,
+            reply: false,
+            from: Endpoint::Node(node),
+            to: Endpoint::Node(voter),
+            ..
+        } = *event
+        {
+            self.nodes.entry(voter).or_default().asked_by.push(node);
         }
         let Some(past) = event.node().map(|node| self.nodes.entry(node).or_default()) else {
             return;
@@ -114,6 +134,7 @@ impl LessonPast {
             EventKind::TransferStarted { .. } => past.leads_in = None,
             EventKind::NodeCrashed { .. } => {
                 (past.lost, past.leads_in) = (past.unflushed.take(), None);
+                past.asked_by.clear();
             }
             EventKind::WriteApplied { shard, index, fresh: false, .. } => {
                 self.skip((shard.0, index, "skipped"));

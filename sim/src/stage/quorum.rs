@@ -24,6 +24,8 @@ pub struct Quorum {
     pub claim: String,
     /// Whether a majority does not commit the entry, because it is from an older term than the leader.
     pub is_of_old_term: bool,
+    /// Whether a later leader has another entry in its place, so that no count can commit it.
+    pub is_replaced: bool,
 }
 
 impl Source<'_> {
@@ -43,6 +45,11 @@ impl Source<'_> {
             self.replicas(shard).map(|it| &it.committed).chain(committed).all(|it| *it < index)
                 && self.replicas(shard).any(|it| it.term > term)
         });
+        let is_replaced = entry.is_some_and(|entry| {
+            let leaders = self.replicas(shard).filter(|it| it.role == RoleView::Leader);
+            let mut rivals = leaders.filter_map(|it| self.read(it, entry.log_id.index));
+            rivals.any(|it| it.log_id.leader_id.term > entry.log_id.leader_id.term)
+        });
         let count =
             |membership: Option<Membership>, claim: &str, counts: &dyn Fn(&ReplicaView) -> bool| {
                 let quorum = |nodes: Vec<u16>| {
@@ -54,16 +61,17 @@ impl Source<'_> {
                         nodes,
                         claim: claim.into(),
                         is_of_old_term,
+                        is_replaced,
                     }
                 };
                 membership.iter().flat_map(voter_sets).map(quorum).collect()
             };
         match (self.subject, entry) {
             (Subject::Votes(_, node), _) => {
-                count(newest(&|_| true), "votes have arrived", &|it| self.has_vote_of(node, it))
+                count(newest(&|_| true), "votes are in", &|it| self.has_vote_of(node, it))
             }
             (Subject::Voters(_), _) => {
-                count(newest(&|_| true), "voters work", &|it| self.works(it))
+                count(newest(&|_| true), "voters are working", &|it| self.works(it))
             }
             (_, Some(entry)) => {
                 let index = entry.log_id.index;
@@ -93,9 +101,9 @@ impl Source<'_> {
         candidate.zip(vote).is_some_and(|(candidate, vote)| {
             (vote.leader_id.term, vote.leader_id.voted_for)
                 == (candidate.term, ReplicaId(candidate.id))
-                && self.lesson.is_none_or(|past| {
-                    past.refusal(NodeId(voter.node), node, candidate.term).is_none()
-                })
+                && self
+                    .lesson
+                    .is_none_or(|past| past.has_granted(NodeId(voter.node), node, candidate.term))
         })
     }
 
@@ -107,9 +115,9 @@ impl Source<'_> {
         };
         let has_granted = |it: &ReplicaView| {
             self.has_voted_for(node, voter)
-                || self.lesson.is_some_and(|past| {
-                    past.answer(NodeId(voter.node), node, it.term) == Some(Ok(()))
-                })
+                || self
+                    .lesson
+                    .is_some_and(|past| past.has_granted(NodeId(voter.node), node, it.term))
         };
         let mut replicas = self.replicas(ShardId(voter.shard));
         voter.node == node.0 || replicas.any(|it| it.node == node.0 && has_granted(it) && knows(it))

@@ -125,7 +125,7 @@ impl Source<'_> {
         let past = self.lesson?.nodes.get(&NodeId(replica.node))?;
         let disk = self.cluster.nodes[usize::from(replica.node) - 1].disk();
         let row = ReplicaId(replica.id).row(Part::Snapshot);
-        Some(match past.deposed_by {
+        Some(match past.deposed_by.filter(|term| *term == replica.term) {
             _ if replica.apply_held => ["slow to apply".into(), "slow".into()],
             _ if !disk.has_flushed(&(row..=row)) => ["not on disk yet".into(), "in memory".into()],
             _ if past.campaigns > 1 => [

@@ -19,7 +19,7 @@ pub(crate) enum NoVote {
     NewerLog,
     IsCandidate,
     VotedFor(NodeId),
-    /// It has refused that node as a leader, and was then deposed by a vote for it.
+    /// It has learned of that node's campaign from an answer, and stored the vote that came with it.
     Adopted(NodeId),
     LaterTerm,
     /// The candidate has timed out again, and this is the answer to its earlier request.
@@ -69,7 +69,7 @@ impl NoVote {
             // After a restart, a follower waits for a whole lease.
             () if follows_other && raft.term < term => Self::AwaitsLeader,
             () => match chosen() {
-                Some(node) if past.is_some_and(|it| it.refusal(voter, node, term).is_some()) => {
+                Some(node) if past.is_some_and(|it| !it.grants(voter, node, term)) => {
                     Self::Adopted(node)
                 }
                 Some(node) => Self::VotedFor(node),
@@ -86,7 +86,7 @@ impl NoVote {
             Self::AwaitsLeader => {
                 ["it still waits for its last leader", "awaits its leader", "no: lease"]
             }
-            Self::NewerLog => ["its own log is newer", "log is newer", "no: log"],
+            Self::NewerLog => ["its own log is newer", "own log is newer", "no: log"],
             Self::IsCandidate => ["it has voted for itself", "voted for itself", "for itself"],
             Self::LaterTerm => ["it is in a later term", "later term", "no: term"],
             Self::NotAsked => {

@@ -232,7 +232,7 @@ fn not_writable(
             let what = match (facts.down.contains(node), facts.paused.contains(node)) {
                 (true, _) => "is down",
                 (_, true) => "is paused",
-                _ => "has a fault",
+                _ => "is no longer working",
             };
             (format!("{shut}: the last leader, n{node}, {what}."), election(obstacle))
         }

@@ -85,7 +85,7 @@ fn vote(voter: NodeId, candidate: NodeId, refusal: Option<NoVote>) -> Sentence {
             "A replica votes once in a term, and saves that vote on disk before it answers."
         }
         Some(NoVote::Adopted(_)) => {
-            "In OpenRaft, a leader that learns of a vote in a newer term stores that vote as its own."
+            "In OpenRaft, a node that learns of a vote in a newer term from an answer stores that vote as its own."
         }
         Some(NoVote::NewerLog) => {
             "The log whose last entry has the higher term is newer. If the terms are equal, the longer one is."
@@ -120,6 +120,15 @@ pub(super) fn takeover(shard: ShardId, step: &TakeoverStep) -> Sentence {
         .in_tikv("check_quorum")
         .shows(Subject::Log(shard))
         .on([node]),
+        TakeoverStep::LeaseEnded(node) => Sentence::new(
+            Topic::LeaseEnded,
+            format!("{node} **refuses the write**: no majority has answered it for too long."),
+            "In OpenRaft, a leader takes writes only during its lease. In the Raft paper, it would append the entry, \
+             but could not commit it either.",
+        )
+        .shows(Subject::Log(shard))
+        .on([node])
+        .decisive(),
         TakeoverStep::Deposed(node, term) => Sentence::new(
             Topic::Deposed,
             format!("{node} learns of term {term}, and is **no longer the leader**."),
@@ -147,11 +156,16 @@ pub(super) fn takeover(shard: ShardId, step: &TakeoverStep) -> Sentence {
         )
         .shows(Subject::Entry(shard, Which::At(index)))
         .on([node]),
-        TakeoverStep::Overwritten(node, ref entry) => Sentence {
+        TakeoverStep::Overwritten(node, ref entry, had_majority) => Sentence {
             entries: vec![entry.clone()],
             ..Sentence::new(
                 Topic::Repaired,
-                format!("{node} **replaces** its entry {} of term {} with that of the leader.", entry.log_id.index, entry.log_id.leader_id.term),
+                format!(
+                    "{node} **replaces** its entry {} of term {}{}.",
+                    entry.log_id.index,
+                    entry.log_id.leader_id.term,
+                    if had_majority { ", although **a majority had it**" } else { " with that of the leader" },
+                ),
                 "The leader finds the last entry that both logs share. The follower deletes what it has after that, \
                  and takes the leader's entries.",
             )

@@ -13,7 +13,12 @@ pub(super) const CLASSROOM: Scenario = Scenario {
     about: "Five voters, four keys and one client. You crash nodes, build walls, and decide who times out.",
     script: "after 100 ms hold_timers\nwait 1 ms",
     // A new leader has flushed its first entry before that reaches a follower, and a teacher can act in between.
-    options: || Options { flush_latency_ns: 400_000, ..one_entry_at_a_time() },
+    // A leader behind a wall takes writes until its lease ends, which must take several actions.
+    options: || Options {
+        flush_latency_ns: 400_000,
+        election_timeout_ms: (1_500, 3_000),
+        ..one_entry_at_a_time()
+    },
     stops: lesson_stops![
         Both "ending": Cue::Command(&Command::HOLD_TIMERS) => Own(
             "Five voters, led by n1. Their **timers are held**, so you decide.",

@@ -87,7 +87,7 @@ pub(super) const RANDOM: Lesson = Lesson {
                 "Yes, one follower is elected",
                 Reads(Some(10)),
                 "One follower timed out first, and got the other's vote.",
-                "Each voted for itself in every term, and one of three is no majority.",
+                "Each voted for itself in every term, and one of three is not a majority.",
             ),
             trap(
                 "Yes, both become leaders",

@@ -149,7 +149,7 @@ pub(super) const OLD_TERM: Lesson = Lesson {
             Both "first": Event(E::Completed { .. }) => FIRST_WRITE,
             Both "minority": Step(S::Write(.., WriteStep::Minority { .. })) => Reworded(
                 "The client writes **20**, but only n1 and n2 get the entry.",
-                "Two of five are no majority, so the client waits. The entry is number 8, from term 6.",
+                "Two of five is not a majority, so the client waits. The entry is number 8, from term 6.",
             ),
             Both "rival": Step(S::Election(_, ElectionStep::Won(N5))) => Reworded(
                 "n1 crashes. **n5** wins term 7, and appends an **empty entry** as number 8.",
@@ -158,8 +158,8 @@ pub(super) const OLD_TERM: Lesson = Lesson {
             ),
             Both "back": Step(S::Election(_, ElectionStep::Won(N1))) => Reworded(
                 "n5 crashes before it copies that entry. **n1** is back, and wins term 8.",
-                "n1 appends its own empty entry as number 9. It sends each follower what that lacks, one entry at a \
-                 time.",
+                "n1 appends its own empty entry as number 9. It sends the followers their missing entries, one \
+                 at a time.",
             ),
             Both "majority": Step(S::Takeover(_, TakeoverStep::OldEntry { .. })) => Reworded(
                 "**Three of five** have the 20 now. But it is from an **older term**.",
@@ -167,7 +167,7 @@ pub(super) const OLD_TERM: Lesson = Lesson {
                  the current term.",
             ),
             With "waits": Event(E::MessageDelivered { to: Endpoint::Node(N1), kind: MessageKind::Write, .. }) => Continued(
-                "The client retries. n1 does not count the copies, so it must **wait**.",
+                "The client retries, and must **wait**: n1 does not count those copies.",
                 "A leader commits by counting only entries of its own term. Its empty entry would commit the 20 \
                  with it, but only two of five have that one.",
             ),
@@ -208,21 +208,21 @@ pub(super) const OLD_TERM: Lesson = Lesson {
         Prediction {
             variant: Variant::With,
             stops: ("majority", "overwritten"),
-            question: "n1 crashes soon, and n5 comes back. What happens to the 20?",
+            question: "n1 will crash before n3 gets entry 9, and n5 returns. What happens to the 20?",
             guesses: &[
                 trap(
-                    "It stays: a majority has it",
+                    "It is safe",
                     KeepsEntry(20, true),
                     "n3 voted for n5, whose last entry has a newer term than the 20.",
                 ),
                 guess(
-                    "n5 can win, and overwrite it",
+                    "It is overwritten",
                     KeepsEntry(20, false),
-                    "Voters compare last terms, and the 7 of n5 beats the 6 of n3.",
+                    "Voters compare last terms, and n5 ends with term 7, n3 only with term 6.",
                     "",
                 ),
                 trap(
-                    "No node can win an election",
+                    "No node wins",
                     Leaders(&[]),
                     "n3 and n4 voted for n5, whose log is newer than theirs.",
                 ),
@@ -231,7 +231,7 @@ pub(super) const OLD_TERM: Lesson = Lesson {
         Prediction {
             variant: Variant::Without,
             stops: ("majority", "ending"),
-            question: "The client retries, n1 crashes, and n5 comes back. What does the client read?",
+            question: "The client retries. n1 crashes before n3 gets entry 9. What is read later?",
             guesses: &[
                 trap(
                     "20",

@@ -16,7 +16,7 @@ pub(super) const THREE: Lesson = Lesson {
     scenario: Scenario {
         name: "why-three",
         title: "Why three replicas, and not two or four?",
-        about: "A fourth replica survives no further crash, and half of the voters are no majority.",
+        about: "A fourth replica survives no further crash, and half of the voters is not a majority.",
         script: "after 100 ms write 3 10\n\
                  after 100 ms separate groups=n1,n2/n3,n4\n\
                  after 100 ms write 3 20\n\
@@ -36,16 +36,16 @@ pub(super) const THREE: Lesson = Lesson {
                 "The leader n1 still reaches n2. Voters that it cannot reach count towards the total all the same.",
             ),
             With "majority": Step(S::Write(.., WriteStep::Majority { .. })) => Reworded(
-                "n1 and n2 have stored the 20. Two of three are a **majority**.",
+                "n1 and n2 have stored the 20. Two of three is a **majority**.",
                 "However an odd number is divided in two, one side has more than half.",
             ),
             Without "half": Event(E::MessageDelivered { reply: true, kind: MessageKind::Append, .. }) => Own(
-                "n1 and n2 have stored the 20. Two of four are **no majority**.",
+                "n1 and n2 have stored the 20. Two of four is **not a majority**.",
                 "If half were enough, both sides could continue, with different data. For the same reason, two \
                  replicas need both, and survive no crash.",
             ),
             Without "steps-down": Event(E::SteppedDown { .. }) => Own(
-                "n1 **steps down**. All four nodes run, but neither side can elect.",
+                "n1 **steps down**. All four nodes run, but neither side can elect a leader.",
                 "An election needs three votes too.",
             ),
             With "ending": Command(C::Load { .. }) => Verdict(
@@ -118,7 +118,7 @@ pub(super) const JOINT: Lesson = Lesson {
         stops: lesson_stops![
             Both "learners": Event(E::PlacementReached { .. }) => Own(
                 "Three nodes vote. **n4 and n5** have the data, and will get a vote.",
-                "They have joined as learners, so that they delay no majority while they catch up. A change of the \
+                "They have joined as learners, so that no write waits for them while they catch up. A change of the \
                  voters is an entry in the log, and a replica uses it as soon as it has that entry.",
             ),
             With "partition": Command(C::Separate { .. }) => Own(
@@ -163,9 +163,9 @@ pub(super) const JOINT: Lesson = Lesson {
                 "Their leader confirms the read with two of three.",
             ),
             With "ending": Command(C::Load { .. }) => Verdict(
-                "During the change, each decision needs a majority of the old voters. So only one side could elect a \
-                 leader. One step is enough if every old majority shares a voter with every new one, as from three \
-                 voters to four. OpenRaft can skip the joint entry then, but ShardScope always writes it.",
+                "During the change, each decision needs a majority of the old voters, so only their side could elect a \
+                 leader. It lacks the joint entry, so the change has to begin again. From three voters to four, any \
+                 two majorities overlap. OpenRaft needs no joint entry then, although ShardScope writes one.",
             ),
             Without "ending": Command(C::Load { .. }) => Verdict(
                 "Two of three and three of five had no node in common. Each side elected a leader, and the shard now \

@@ -253,7 +253,7 @@ pub(super) const READ: Lesson = Lesson {
     predictions: &[Prediction {
         variant: Variant::Both,
         stops: ("read", "ending"),
-        question: "What does the client read?",
+        question: "The client will reach all nodes again in 100 ms. What does it read?",
         guesses: &[
             guess(
                 "10, from n1",
