@@ -319,7 +319,8 @@ impl Claim<'_> {
                 matches!(event, EventKind::WriteApplied { node, client, .. } if (node.0, client.0) == (self.nodes[0], 1))
             }),
             "minority" => {
-                let committed = self.replica(shard.id, shard.leader?)?.committed;
+                let leaders = self.view.replicas.iter().filter(|r| r.role == RoleView::Leader);
+                let committed = leaders.map(|r| r.committed).min()?;
                 let voters = shard.voters.iter().filter_map(|node| self.replica(shard.id, *node));
                 let ahead = voters.filter(|r| r.last_log > committed).count() as u64;
                 self.numbers[0] <= ahead && 2 * self.numbers[0] <= shard.voters.len() as u64
