@@ -103,6 +103,16 @@ test('"Try it yourself" keeps the moment, and drops the rest of the lesson', asy
   await expect(answersOf(page)).toHaveCount(3);
 });
 
+test('a client that a lesson has cut off can be reconnected', async ({ page }) => {
+  await page.setViewportSize({ width: 375, height: 667 });
+  await open(page, '?speed=10#scenario=why-old-term');
+  await expect(answersOf(page)).toHaveCount(3);
+  await button(page, 'Try it yourself').click();
+  await expect(page.getByRole('switch', { name: 'Hold timers' })).toBeInViewport({ ratio: 1 });
+  await button(page, 'Reconnect').click();
+  await expect(page.locator('.exchange').last()).toContainText('done');
+});
+
 for (const [colorScheme, width] of /** @type {const} */ ([
   ['light', 1280],
   ['dark', 375],

@@ -10,7 +10,7 @@ import { ENDING, FIRST_VIEW, headlineOf, stopOf } from './headline.js';
 import { hasClassroomTools } from './next-action.js';
 
 /** @import { Session } from '../session.js' */
-/** @import { Excerpt, Shard, SplitEntry, State, Topic, View } from '../types.d.ts' */
+/** @import { Command, Excerpt, Shard, SplitEntry, State, Topic, View } from '../types.d.ts' */
 
 /** A narrow window has no room beside the cluster for the list of captions or their details. */
 const IS_NARROW = matchMedia('(max-width: 999px)');
@@ -45,7 +45,7 @@ export class Exhibit {
     const { client, holdsTimers = false } = state.commentary ?? {};
     render(
       client && hasClassroomTools(state)
-        ? this.#drawTools(client.nextWrite, holdsTimers)
+        ? this.#drawTools(client.nextWrite, holdsTimers, state.view)
         : evidenceFor(stop, state, state.view),
       this.evidence,
     );
@@ -54,12 +54,22 @@ export class Exhibit {
   /**
    * @param {[key: number, value: number]} write
    * @param {boolean} holdsTimers
+   * @param {View} view
    */
-  #drawTools([key, value], holdsTimers) {
+  #drawTools([key, value], holdsTimers, { nodes }) {
     const { session } = this;
+    /** @type {Command[]} */
+    const repairs = nodes
+      .filter((it) => it.noClients)
+      .map(({ id }) => ({ type: 'reconnect', node: id, to: 'clients' }));
+    const reconnect = () => {
+      session.submitAtOnce(repairs.slice(0, -1));
+      for (const command of repairs.slice(-1)) session.submitAndAnswer(command);
+    };
     return html`<span class="by-hand">
       <button type="button" @click=${() => session.submitAndAnswer({ type: 'write', key, value })}>Write ${value}</button>
       <button type="button" @click=${() => session.submitAndAnswer({ type: 'read', key })}>Read key ${key}</button>
+      ${repairs.length > 0 ? html`<button type="button" title="Let the client reach all nodes again" @click=${reconnect}>Reconnect</button>` : nothing}
       <button type="button" class="rule timers" role="switch" aria-checked=${holdsTimers} @click=${() => (holdsTimers ? session.submitAndShow({ type: 'release_timers' }) : session.submit({ type: 'hold_timers' }))}><i></i>Hold timers</button>
     </span>`;
   }

@@ -228,12 +228,13 @@ impl Narrator {
             self.tell_phase(phase, PhaseStep::End { phase, leaders, keys, result }, cluster);
         }
         let step = self.elections.update(cluster, history);
+        let awaits_reader = step.is_some() && cluster.holds_timers();
         self.offer(step, cluster);
         let step = self.changes.update(cluster, history, self.last_step.max(self.last_repair));
         self.offer(step, cluster);
         let step = self.drain.update(cluster, self.last_step);
         self.offer(step, cluster);
-        let step = self.requests.update(cluster.runtime.now());
+        let step = self.requests.update(cluster.runtime.now()).filter(|_| !awaits_reader);
         self.offer(step, cluster);
         let step = self.dropped.update(cluster.runtime.now());
         self.offer(step, cluster);

@@ -78,7 +78,7 @@ pub(crate) enum PhaseResult {
 #[derive(Clone, Copy)]
 pub(crate) enum Background {
     Crashed(NodeId),
-    /// With held timers, after which no node leads, but a majority runs.
+    /// With held timers, after which no node leads, but a majority can elect one.
     LeftLeaderless(NodeId),
     Restarted(NodeId),
     Isolated(NodeId),
@@ -100,9 +100,17 @@ pub(crate) enum Background {
 impl Background {
     pub(super) fn of(command: &Command, cluster: &Cluster) -> Option<Self> {
         let needs_election = || {
-            let roles: Vec<_> =
-                cluster.replicas().iter().filter_map(|it| Some(it.raft.as_ref()?.role)).collect();
-            !roles.contains(&Role::Leader) && 2 * roles.len() > usize::from(cluster.options.voters)
+            let roles: Vec<_> = cluster
+                .replicas()
+                .iter()
+                .filter_map(|it| Some((it.address.node.0, it.raft.as_ref()?.role)))
+                .collect();
+            let has_majority = |side: &Vec<u16>| {
+                2 * roles.iter().filter(|it| side.contains(&it.0)).count()
+                    > usize::from(cluster.options.voters)
+            };
+            roles.iter().all(|it| it.1 != Role::Leader)
+                && connected_groups(cluster).iter().any(has_majority)
         };
         Some(match *command {
             Command::Crash { node } if cluster.holds_timers() && needs_election() => {

@@ -55,7 +55,8 @@ pub(crate) fn has_flushed_entry(
     cluster: &Cluster,
 ) -> bool {
     let row = replica.row(Part::Entry(entry.log_id.index));
-    read(cluster, node, replica, entry.log_id.index).is_some_and(|own| own.log_id == entry.log_id)
+    // Two leaders of one term, which a lesson allows, give different entries the same id.
+    read(cluster, node, replica, entry.log_id.index).is_some_and(|own| own == *entry)
         && cluster.node(node).is_ok_and(|it| it.disk().has_flushed(&(row..=row)))
 }
 

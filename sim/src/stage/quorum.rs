@@ -4,6 +4,7 @@ use serde::Serialize;
 
 use super::entries::log_of;
 use super::{Source, Subject};
+use crate::observer::connected_groups;
 use crate::view::{ReplicaView, RoleView};
 use shardscope_core::id::{NodeId, ReplicaId, ShardId};
 use shardscope_core::raft::types::{Entry, EntryPayload, Membership};
@@ -71,7 +72,18 @@ impl Source<'_> {
                 count(newest(&|_| true), "votes are in", &|it| self.has_vote_of(node, it))
             }
             (Subject::Voters(_), _) => {
-                count(newest(&|_| true), "voters are working", &|it| self.works(it))
+                let sides = connected_groups(self.cluster);
+                let works_in =
+                    |side: &[u16], it: &ReplicaView| side.contains(&it.node) && self.works(it);
+                let size = |side: &&Vec<u16>| {
+                    self.replicas(shard)
+                        .filter(|it| it.role != RoleView::Learner && works_in(side, it))
+                        .count()
+                };
+                let largest = sides.iter().max_by_key(size).map_or(&[][..], Vec::as_slice);
+                let claim =
+                    if sides.len() > 1 { "voters work together" } else { "voters are working" };
+                count(newest(&|_| true), claim, &|it| works_in(largest, it))
             }
             (_, Some(entry)) => {
                 let index = entry.log_id.index;
