@@ -71,7 +71,7 @@ test('a follower that hears its leader refuses its vote, until the timers run ag
 
 test('in the story, a drag builds a wall, and a click removes it', async ({ page }) => {
   await open(page, '?speed=10');
-  const { x, y } = await pointOf(page.locator('.gap-handle .strip').nth(1));
+  const { x, y } = await pointOf(page.locator('.gap-handle .gap-line').nth(1));
   await page.mouse.move(x, y - 40);
   await page.mouse.down();
   await page.mouse.move(x, y + 40, { steps: 3 });

@@ -86,7 +86,7 @@ export class Handles {
       this.press = button === 0 && !hasWall ? { node: left, y: clientY } : null;
     };
     return svg`<g class="gap-handle ${hasWall ? 'walled' : ''} ${isOffered ? 'offered' : ''}" transform="translate(${x} ${nodesBottom})" @pointerdown=${press}>
-      <path class="strip" d="M0 0V${top - nodesBottom}" stroke-width=${Math.max(gap, 6)} @click=${hasWall ? toggle : nothing}></path>
+      <path class="gap-line" d="M0 0V${top - nodesBottom}" stroke-width=${Math.max(gap, 6)} @click=${hasWall ? toggle : nothing}></path>
       <path class="preview" d="M0 0V${top - nodesBottom}"></path>
       <g role=${isOffered ? 'button' : nothing} tabindex=${isOffered ? -1 : nothing} aria-label=${isOffered ? label : nothing} @click=${toggle}>
         <circle class="tap" r=${REACH}></circle><circle class="knob" r="8"></circle>
