@@ -238,7 +238,7 @@ pub(super) const ATOMIC: Lesson = Lesson {
     predictions: &[Prediction {
         variant: Variant::Both,
         stops: ("split", "ending"),
-        question: "The power fails after one disk write. What does the client read then?",
+        question: "The power fails after one disk write. What is read then?",
         guesses: &[
             guess(
                 "10",
