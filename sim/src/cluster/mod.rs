@@ -250,6 +250,26 @@ impl Cluster {
         self.runtime.drawn_timeout_ms(owner, self.options.election_timeout_ms)
     }
 
+    /// Two nodes are connected unless all traffic between them is cut, in both directions.
+    pub(crate) fn connected_groups(&self) -> Vec<Vec<u16>> {
+        let mut cuts = self.wire.link_views();
+        cuts.retain(|link| link.cut && link.shard.is_none() && link.kind.is_none());
+        let is_cut = |from, to| cuts.iter().any(|link| (link.from, link.to) == (from, to));
+        let mut rest: Vec<u16> = self.nodes.iter().map(|node| node.id().0).collect();
+        let mut groups = Vec::new();
+        while !rest.is_empty() {
+            let mut group = vec![rest.remove(0)];
+            while let Some(at) =
+                rest.iter().position(|a| group.iter().any(|b| !(is_cut(*a, *b) && is_cut(*b, *a))))
+            {
+                let node = rest.remove(at);
+                group.insert(group.partition_point(|other| *other < node), node);
+            }
+            groups.push(group);
+        }
+        groups
+    }
+
     /// Whether a node can receive, store and apply the entries of a shard that another one sends.
     pub(crate) fn can_replicate(&self, shard: ShardId, from: NodeId, to: NodeId) -> bool {
         let entries = Traffic::between(from, to).of_shard(shard).of_kind(MessageKind::Append);

@@ -3,7 +3,6 @@
 use super::nodes::Nodes;
 use crate::cluster::Cluster;
 use crate::command::Command;
-use crate::observer::connected_groups;
 use crate::stage::{Exchange, NoVote};
 use shardscope_core::event::{MergeFailure, PlacementStep, Refusal, Role};
 use shardscope_core::id::{ClientId, NodeId, ShardId};
@@ -110,7 +109,7 @@ impl Background {
                     > usize::from(cluster.options.voters)
             };
             roles.iter().all(|it| it.1 != Role::Leader)
-                && connected_groups(cluster).iter().any(has_majority)
+                && cluster.connected_groups().iter().any(has_majority)
         };
         Some(match *command {
             Command::Crash { node } if cluster.holds_timers() && needs_election() => {
@@ -122,7 +121,7 @@ impl Background {
                 Self::Isolated(node)
             }
             Command::Isolate { .. } | Command::Separate { .. } => {
-                let sides = connected_groups(cluster);
+                let sides = cluster.connected_groups();
                 let (first, others) = sides.split_first().filter(|_| sides.len() > 1)?;
                 let nodes = |ids: &[u16]| ids.iter().copied().map(NodeId).collect();
                 Self::Separated(nodes(first), nodes(&others.concat()), sides.len())

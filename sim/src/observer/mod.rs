@@ -31,7 +31,6 @@ pub(crate) use progress::Meters;
 pub use progress::PhaseProgress;
 pub(crate) use quorum::shard_without_quorum;
 pub(crate) use recent_load::Performance;
-pub(crate) use scene::connected_groups;
 pub use scene::{PendingRequest, SceneDetails};
 pub use view::{CheckerSummary, ClientSnapshot, ClusterSnapshot, Narration};
 

@@ -4,7 +4,6 @@ use serde::Serialize;
 
 use super::entries::log_of;
 use super::{Source, Subject};
-use crate::observer::connected_groups;
 use crate::view::{ReplicaView, RoleView};
 use shardscope_core::id::{NodeId, ReplicaId, ShardId};
 use shardscope_core::raft::types::{Entry, EntryPayload, Membership};
@@ -72,18 +71,8 @@ impl Source<'_> {
                 count(newest(&|_| true), "votes are in", &|it| self.has_vote_of(node, it))
             }
             (Subject::Voters(_), _) => {
-                let sides = connected_groups(self.cluster);
-                let works_in =
-                    |side: &[u16], it: &ReplicaView| side.contains(&it.node) && self.works(it);
-                let size = |side: &&Vec<u16>| {
-                    self.replicas(shard)
-                        .filter(|it| it.role != RoleView::Learner && works_in(side, it))
-                        .count()
-                };
-                let largest = sides.iter().max_by_key(size).map_or(&[][..], Vec::as_slice);
-                let claim =
-                    if sides.len() > 1 { "voters work together" } else { "voters are working" };
-                count(newest(&|_| true), claim, &|it| works_in(largest, it))
+                let (nodes, claim) = self.working_side(shard);
+                count(newest(&|_| true), claim, &|it| nodes.contains(&it.node))
             }
             (_, Some(entry)) => {
                 let index = entry.log_id.index;
@@ -133,6 +122,20 @@ impl Source<'_> {
         };
         let mut replicas = self.replicas(ShardId(voter.shard));
         voter.node == node.0 || replicas.any(|it| it.node == node.0 && has_granted(it) && knows(it))
+    }
+
+    /// The working voters of the side that has the most, and what their count means.
+    fn working_side(&self, shard: ShardId) -> (Vec<u16>, &'static str) {
+        let sides = self.cluster.connected_groups();
+        let working = |side: &Vec<u16>| -> Vec<&ReplicaView> {
+            self.replicas(shard).filter(|it| side.contains(&it.node) && self.works(it)).collect()
+        };
+        let voters = |side: &Vec<&ReplicaView>| {
+            side.iter().filter(|it| it.role != RoleView::Learner).count()
+        };
+        let largest = sides.iter().map(working).max_by_key(voters).unwrap_or_default();
+        let claim = if sides.len() > 1 { "voters work together" } else { "voters are working" };
+        (largest.iter().map(|it| it.node).collect(), claim)
     }
 
     fn works(&self, replica: &ReplicaView) -> bool {

@@ -15,7 +15,6 @@ use crate::stage::{LostMessage, lost_messages};
 use crate::view::{ReplicaView, View};
 use keys::{Cells, ReplicaKeys, SnapshotKeys};
 use partition::PartitionSide;
-pub(crate) use partition::connected_groups;
 pub use request::PendingRequest;
 use shardscope_core::id::NodeId;
 use shardscope_core::node::Node;

@@ -22,7 +22,7 @@ pub struct PartitionSide {
 
 /// The sides, by their first node; none if all nodes are connected.
 pub(super) fn sides(cluster: &Cluster, shards: &[ShardId]) -> Vec<PartitionSide> {
-    let groups = connected_groups(cluster);
+    let groups = cluster.connected_groups();
     if groups.len() == 1 {
         return Vec::new();
     }
@@ -37,26 +37,6 @@ pub(super) fn sides(cluster: &Cluster, shards: &[ShardId]) -> Vec<PartitionSide>
         PartitionSide { nodes, majority_of, counts }
     };
     groups.into_iter().map(side).collect()
-}
-
-/// Two nodes are connected unless all traffic between them is cut, in both directions.
-pub(crate) fn connected_groups(cluster: &Cluster) -> Vec<Vec<u16>> {
-    let mut cuts = cluster.wire.link_views();
-    cuts.retain(|link| link.cut && link.shard.is_none() && link.kind.is_none());
-    let is_cut = |from, to| cuts.iter().any(|link| (link.from, link.to) == (from, to));
-    let mut rest: Vec<u16> = cluster.nodes.iter().map(|node| node.id().0).collect();
-    let mut groups = Vec::new();
-    while !rest.is_empty() {
-        let mut group = vec![rest.remove(0)];
-        while let Some(at) =
-            rest.iter().position(|a| group.iter().any(|b| !(is_cut(*a, *b) && is_cut(*b, *a))))
-        {
-            let node = rest.remove(at);
-            group.insert(group.partition_point(|other| *other < node), node);
-        }
-        groups.push(group);
-    }
-    groups
 }
 
 /// For each set of voters in the newest log on these nodes: how many of them run here, and how many there are.
