@@ -184,7 +184,7 @@ const RIGHT_ANSWERS: &[(&str, &[&str])] = &[
     ("why-pre-vote", &["It is done at once", "It waits for an election"]),
     ("why-read", &["20, from the new leader", "10, from n1"]),
     ("why-log-check", &["n2, because it has the 20", "n3, because it asks first"]),
-    ("why-old-term", &["n5 can win, and overwrite it", "10"]),
+    ("why-old-term", &["It is overwritten", "10"]),
     ("why-three", &["Yes, at once", "No, it keeps waiting"]),
     ("why-joint", &["One side", "Both sides"]),
     ("why-route", &["10", "Nothing: the key looks empty"]),

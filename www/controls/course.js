@@ -119,7 +119,7 @@ export class Course {
       : html`<p class="resume">You have completed the course.</p>`;
     render(
       html`${start}<div class="course">${chapters}</div>
-        <p class="soft">Ticks stay in this browser. To stage a run of your own, open the <a href="#scenario=classroom" @click=${follow('classroom')}>classroom</a>.</p>`,
+        <p class="row ways"><button type="button" @click=${follow('classroom')}>The classroom: stage your own run</button><span class="soft">Ticks stay in this browser.</span></p>`,
       byId('course-list'),
     );
   }
