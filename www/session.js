@@ -314,12 +314,14 @@ export class Session {
   }
 
   /**
-   * Submits the first commands of an action, and keeps the run at this moment for its last one.
+   * Submits the commands of one action at one moment.
    * @param {Command[]} commands
+   * @param {'submit' | 'submitAndShow' | 'submitAndAnswer'} how for the last one
    */
-  submitAtOnce(commands) {
-    if (commands.length > 0) this.pause();
-    for (const command of commands) this.submit(command);
+  submitTogether(commands, how) {
+    if (commands.length > 1) this.pause();
+    for (const [i, command] of commands.entries())
+      this[i === commands.length - 1 ? how : 'submit'](command);
   }
 
   /** Leaves the script of a lesson at this moment, and holds the timers. */

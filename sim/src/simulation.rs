@@ -325,7 +325,7 @@ impl Simulation {
             self.steps(),
             logs,
         );
-        self.narrator.remove_refused_votes(&mut view);
+        self.narrator.remove_unsent_votes(&mut view);
         view
     }
 

@@ -126,7 +126,6 @@ export class Handles {
     const commands = hasWall
       ? removeWall(sides, index, view)
       : [buildWall(geometry.size.order, node)];
-    this.session.submitAtOnce(commands.slice(0, -1));
-    for (const command of commands.slice(-1)) this.session.submitAndShow(command);
+    this.session.submitTogether(commands, 'submitAndShow');
   }
 }

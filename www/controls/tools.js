@@ -83,9 +83,8 @@ export class Tools {
       (button.command.type === 'split' && this.scene.geometry?.isStacked)
     )
       this.store.set(selectionFor(view, 'none:0'));
-    this.session.submitAtOnce(button.before);
-    if (staysPaused) this.session.submit(button.command);
-    else this.session.submitAndAnswer(button.command);
+    const how = staysPaused ? 'submit' : 'submitAndAnswer';
+    this.session.submitTogether([...button.before, button.command], how);
   }
 
   /**

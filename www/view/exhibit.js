@@ -62,10 +62,7 @@ export class Exhibit {
     const repairs = nodes
       .filter((it) => it.noClients)
       .map(({ id }) => ({ type: 'reconnect', node: id, to: 'clients' }));
-    const reconnect = () => {
-      session.submitAtOnce(repairs.slice(0, -1));
-      for (const command of repairs.slice(-1)) session.submitAndAnswer(command);
-    };
+    const reconnect = () => session.submitTogether(repairs, 'submitAndAnswer');
     return html`<span class="by-hand">
       <button type="button" @click=${() => session.submitAndAnswer({ type: 'write', key, value })}>Write ${value}</button>
       <button type="button" @click=${() => session.submitAndAnswer({ type: 'read', key })}>Read key ${key}</button>

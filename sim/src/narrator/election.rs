@@ -230,7 +230,7 @@ fn silent_majority(shard: ShardId, silence: Duration, cluster: &Cluster) -> Opti
         .filter(|r| r.since_leader_message.is_none_or(|since| since >= silence))
         .collect();
     silent.iter().find_map(|replica| {
-        let voters = replica.descriptor.as_ref()?.members.iter().filter(|m| m.voter).count();
+        let voters = replica.descriptor.is_some().then(|| voters_of(replica))?;
         let own = replica.address.node;
         let is_reached = |node: &NodeId| {
             passes_votes(own, *node, shard, cluster) && passes_votes(*node, own, shard, cluster)

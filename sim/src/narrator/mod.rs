@@ -128,7 +128,7 @@ impl Narrator {
     }
 
     /// Takes those voters from each candidate's count that have stored its vote without sending it.
-    pub(crate) fn remove_refused_votes(&self, view: &mut View) {
+    pub(crate) fn remove_unsent_votes(&self, view: &mut View) {
         let Some(past) = &self.lesson_past else { return };
         for candidate in view.replicas.iter_mut().filter(|it| !it.votes_granted.is_empty()) {
             let granted = candidate.votes_granted.iter().copied();
@@ -139,7 +139,7 @@ impl Narrator {
     }
 
     pub(crate) fn last_request(&self) -> Option<Exchange> {
-        self.requests.history()?.pop()
+        self.requests.last()
     }
 
     /// Notes what a command may destroy.
@@ -320,7 +320,7 @@ impl Narrator {
     fn tell_stop(&mut self, cue: Cue<'_>, cluster: &Cluster) -> bool {
         let Some(outline) = &mut self.outline else { return false };
         let Some(stop) = outline.take(cue) else { return false };
-        let last = self.requests.history().and_then(|mut it| it.pop());
+        let last = self.requests.last();
         outline.decide(stop, last.as_ref(), cluster);
         let mut sentence = match (stop.words, cue) {
             (Words::OfStep, Cue::Step(step)) => wording::of(step),

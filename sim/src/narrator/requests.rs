@@ -44,6 +44,10 @@ impl Requests {
         (!self.has_load).then(|| self.answered.iter().chain(&self.pending).copied().collect())
     }
 
+    pub(super) fn last(&self) -> Option<Exchange> {
+        self.history()?.pop()
+    }
+
     pub(super) fn has_load(&self) -> bool {
         self.has_load
     }

@@ -114,11 +114,9 @@ impl Source<'_> {
         let knows = |it: &ReplicaView| {
             it.role == RoleView::Leader && !travels || it.votes_heard.contains(&voter.node)
         };
-        let has_granted = |it: &ReplicaView| {
-            self.has_voted_for(node, voter)
-                || self
-                    .lesson
-                    .is_some_and(|past| past.has_granted(NodeId(voter.node), node, it.term))
+        let has_granted = |it: &ReplicaView| match self.lesson {
+            Some(past) => past.has_granted(NodeId(voter.node), node, it.term),
+            None => self.has_voted_for(node, voter),
         };
         let mut replicas = self.replicas(ShardId(voter.shard));
         voter.node == node.0 || replicas.any(|it| it.node == node.0 && has_granted(it) && knows(it))
