@@ -398,7 +398,6 @@ impl Node {
     pub fn elect(&self, shard: ShardId) -> Result<(), FaultError> {
         let replica = self.replica(shard).ok_or(FaultError::NoReplica)?;
         replica.force_election()?;
-        replica.campaign(false);
         self.wake(&replica, WakeReason::ForcedElection);
         Ok(())
     }

@@ -53,6 +53,8 @@ pub struct RaftHandle {
     /// When the replica last started to transfer its leadership.
     pub(super) transfer_started: Rc<Cell<Option<LocalInstant>>>,
     timer: Rc<Cell<ElectionTimer>>,
+    /// Whether an election that was forced still waits in OpenRaft's queue.
+    is_election_queued: Rc<Cell<bool>>,
 }
 
 /// The replica campaigns after a timeout only if its timer is on, and not held.
@@ -116,6 +118,7 @@ impl RaftHandle {
             storing_since: Rc::default(),
             transfer_started: Rc::default(),
             timer: Rc::default(),
+            is_election_queued: Rc::default(),
         };
         // An uninitialized replica votes and follows, but never campaigns.
         handle.set_ticking(handle.machine.is_initialized());
@@ -423,6 +426,17 @@ impl RaftHandle {
     /// Campaigns now. With a pre-vote, it does so only if a quorum would vote for it. A learner does nothing.
     pub async fn campaign(&self, pre_vote: bool) -> Result<(), WriteError> {
         self.raft.trigger().elect(pre_vote).await.map_err(|e| stopped(&e))
+    }
+
+    /// Campaigns without a pre-vote, unless an earlier call is still waiting. Each election takes a flush, so on a slow
+    /// disk they would otherwise pile up.
+    pub(crate) async fn force_election(&self) {
+        if !self.is_election_queued.replace(true) {
+            // Both calls fail only if the replica has stopped. OpenRaft answers the second after the first.
+            drop(self.campaign(false).await);
+            drop(self.raft.with_raft_state(|_| ()).await);
+            self.is_election_queued.set(false);
+        }
     }
 
     /// Whether the replica believes that it leads. There may be a newer leader.

@@ -22,7 +22,7 @@ pub enum FaultError {
 }
 
 impl Replica {
-    /// Checks that the replica can be forced to campaign, and records that it will.
+    /// Forces the replica to campaign. One that sleeps does so when it is woken.
     pub(crate) fn force_election(&self) -> Result<(), FaultError> {
         let ReplicaAddress { node, shard, replica } = self.0.address;
         let raft = self.raft_status().ok_or(FaultError::NoReplica)?;
@@ -34,6 +34,9 @@ impl Replica {
             return Err(FaultError::AlreadyLeads);
         }
         self.0.context.trace.record(EventKind::ElectionForced { node, shard, replica });
+        if let Some(raft) = self.raft() {
+            self.spawn(async move { raft.force_election().await });
+        }
         Ok(())
     }
 

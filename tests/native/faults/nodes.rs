@@ -23,6 +23,22 @@ fn an_election_timeout_can_be_triggered() {
     world.assert_all_succeed();
 }
 
+/// Each election waits for a flush, so 300 of them in a row would take 22 s. Swarm seed 900627 has found this.
+#[test]
+fn forced_elections_do_not_queue_up_behind_a_slow_disk() {
+    let mut world = two_shards(3);
+    world.submit(Command::SlowDisk { node: N3, flush_latency_ns: 75_000_000 });
+    world.submit(Command::Isolate { node: N3 });
+    for _ in 0..300 {
+        world.submit(Command::Elect { shard: A, node: N3 });
+        world.advance_ms(1);
+    }
+    world.submit(Command::Heal);
+    let committed = world.replica_on(N2, A).committed;
+    world.advance_ms(8_000);
+    assert!(world.replica_on(N3, A).applied > committed, "it is still working off old commands");
+}
+
 /// A learner has no election timeout, so the command is refused.
 #[test]
 fn a_learner_cannot_be_elected() {
