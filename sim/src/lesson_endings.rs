@@ -18,12 +18,12 @@ impl Lesson {
     /// If the script cannot run with this seed.
     pub fn endings(options: &Options) -> Result<Vec<Vec<String>>, Error> {
         let Some(lesson) = Self::named(options.scenario_name()) else { return Ok(Vec::new()) };
-        let play = |options: Options| {
+        let play = |(number, options): (usize, Options)| {
             let script = Scenario::named(options.scenario_name()).map_or("", |it| it.script);
             let mut run = Simulation::without_checkers(&options)?;
             Script::parse(script)?.run(&mut run, WAIT_MAX)?;
-            Ok(lesson.results(run.narrator()))
+            Ok(lesson.results(number, run.narrator()))
         };
-        lesson.runs(options.seed).into_iter().flatten().map(play).collect()
+        lesson.runs(options.seed).into_iter().flatten().enumerate().map(play).collect()
     }
 }

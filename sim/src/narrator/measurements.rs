@@ -73,10 +73,6 @@ impl Measurements {
         &self.all.iter().find(|it| it.0 == stop).expect("stops are told in their order").1
     }
 
-    pub(crate) fn has(&self, stop: &str) -> bool {
-        self.all.iter().any(|it| it.0 == stop)
-    }
-
     /// The newest measurement.
     pub(crate) fn now(&self) -> &Measurement {
         &self.all.last().expect("a lesson measures at its first stop").1

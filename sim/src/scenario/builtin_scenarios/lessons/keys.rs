@@ -84,7 +84,7 @@ pub(super) const INCREASING_KEYS: Lesson = Lesson {
         label: "Hash the ids",
         about: "The same splits, with hashed keys",
         headings: ["Timestamps", "Hashed"],
-        results,
+        results: [results; 2],
         scenario: Scenario {
             name: "increasing-keys-hashed",
             title: "My keys only increase. What if I hash them?",

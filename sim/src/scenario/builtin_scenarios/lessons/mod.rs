@@ -82,7 +82,7 @@ struct Choice {
     scenario: Scenario,
     headings: [&'static str; 2],
     /// The lines that stand below each heading.
-    results: fn(&Measurements) -> Vec<String>,
+    results: [fn(&Measurements) -> Vec<String>; 2],
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -134,10 +134,10 @@ impl Lesson {
         Some([first, second])
     }
 
-    /// What the clients have got at the end of one of its runs.
-    pub(crate) fn results(&self, narrator: &Narrator) -> Vec<String> {
+    /// What the clients have got at the end of its first or its second run.
+    pub(crate) fn results(&self, run: usize, narrator: &Narrator) -> Vec<String> {
         match self.choice.as_ref().zip(narrator.measurements()) {
-            Some((choice, measurements)) => (choice.results)(measurements),
+            Some((choice, measurements)) => choice.results[run](measurements),
             None => narrator.last_request().iter().map(Exchange::result).collect(),
         }
     }

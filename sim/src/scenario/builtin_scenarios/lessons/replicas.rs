@@ -83,7 +83,7 @@ pub(super) const MORE_REPLICAS: Lesson = Lesson {
         label: "Add shards instead",
         about: "The same five nodes, with three shards",
         headings: ["Five replicas", "Three shards"],
-        results,
+        results: [results; 2],
         scenario: Scenario {
             name: "more-shards",
             title: "What if I add shards instead of replicas?",

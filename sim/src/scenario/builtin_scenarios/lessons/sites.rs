@@ -30,26 +30,27 @@ pub(in crate::scenario) fn in_sites(nodes: u16) -> Options {
     .with_extra(&ExtraOptions { sites: SITES[..nodes.into()].to_vec(), ..ExtraOptions::default() })
 }
 
-/// A line for each layout, with its latency and the sites without which it has stopped.
-fn results(run: &Measurements) -> Vec<String> {
-    let line = |name, layout, tests: &[&str]| {
-        let needed: Vec<_> =
-            (1..).zip(tests).filter(|(_, stop)| !run.at(stop).is_writable).collect();
-        let needs = match needed[..] {
-            [] => "can lose any site".into(),
-            [(site, _)] => format!("needs site {site}"),
-            _ => "needs both sites".into(),
-        };
-        format!("{name} voters: {}, {needs}", run.at(layout).latency())
+/// The latency of a layout, and the sites without which it has stopped. `tests` has a stop for each site.
+fn result(run: &Measurements, name: &str, layout: &str, tests: &[&str]) -> String {
+    let needed: Vec<_> = (1..).zip(tests).filter(|(_, stop)| !run.at(stop).is_writable).collect();
+    let needs = match needed[..] {
+        [] => "can lose any site".into(),
+        [(site, _)] => format!("needs site {site}"),
+        _ => "needs both sites".into(),
     };
-    match run.has("even") {
+    format!("{name} voters: {}, {needs}", run.at(layout).latency())
+}
+
+fn with_two_sites(run: &Measurements) -> Vec<String> {
+    vec![
+        result(run, "2+1", "layout", &["first-off", "second-off"]),
         // With two voters each, the sites are alike, so one test stands for both.
-        true => vec![
-            line("2+1", "layout", &["first-off", "second-off"]),
-            line("2+2", "even", &["even-off"; 2]),
-        ],
-        false => vec![line("1+1+1", "layout", &["first-off", "second-off", "third-off"])],
-    }
+        result(run, "2+2", "even", &["even-off"; 2]),
+    ]
+}
+
+fn with_three_sites(run: &Measurements) -> Vec<String> {
+    vec![result(run, "1+1+1", "layout", &["first-off", "second-off", "third-off"])]
 }
 
 const NEAR: Words = Measured(
@@ -120,7 +121,7 @@ pub(super) const DATA_CENTRES: Lesson = Lesson {
         label: "Add a third site",
         about: "One voter in each of three sites",
         headings: ["Two sites", "Three sites"],
-        results,
+        results: [with_two_sites, with_three_sites],
         scenario: Scenario {
             name: "three-data-centres",
             title: "What does a third data centre cost?",
