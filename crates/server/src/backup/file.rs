@@ -20,8 +20,8 @@ use tempfile::NamedTempFile;
 use thiserror::Error;
 use xxhash_rust::xxh3::Xxh3;
 
+use super::publish::{Durability, Mount};
 use crate::create::ALL_KEYS;
-use crate::store::sync_name;
 
 const MAGIC: &[u8] = b"ShardScope backup\n";
 pub(crate) const FORMAT: u64 = 1;
@@ -44,6 +44,10 @@ pub(crate) enum FileError {
     Exists(PathBuf),
     #[error("cannot write {0}: {1}")]
     Write(PathBuf, io::Error),
+    #[error("the backup in {0} is complete, but cannot be renamed to {1}: {2}")]
+    Unnamed(PathBuf, PathBuf, io::Error),
+    #[error("the backup in {0} is complete, but its folder cannot be flushed: {1}")]
+    NameNotFlushed(PathBuf, io::Error),
     #[error("cannot read {0}: {1}")]
     Read(PathBuf, io::Error),
     #[error("{0} is not a backup: name a file that the command `backup` has written")]
@@ -95,20 +99,12 @@ impl Writer {
     }
 
     /// Makes the file durable, and gives it its name.
-    pub(crate) fn finish(mut self) -> Result<(), FileError> {
+    pub(crate) fn finish(mut self) -> Result<Durability, FileError> {
         self.write(&END.to_le_bytes())?;
         self.write(&self.checksum.digest().to_le_bytes())?;
-        let Self { path, file, .. } = self;
-        let publish = || {
-            let file = file.into_inner()?;
-            file.as_file().sync_all()?;
-            file.persist_noclobber(&path)?;
-            sync_name(&path)
-        };
-        publish().map_err(|error| match error.kind() {
-            ErrorKind::AlreadyExists => FileError::Exists(path),
-            _ => FileError::Write(path, error),
-        })
+        let file = self.file.into_inner();
+        let file = file.map_err(|error| FileError::Write(self.path.clone(), error.into()))?;
+        Mount::REAL.publish(file, &self.path)
     }
 
     fn write(&mut self, bytes: &[u8]) -> Result<(), FileError> {

@@ -12,6 +12,7 @@ use crate::addresses::Addresses;
 use crate::backup::file::{self, Coverage, Ranges, Writer};
 use crate::backup::folders;
 use crate::backup::online::{self, Progress};
+use crate::backup::publish::Durability;
 use crate::create::{ALL_KEYS, check_unused, create_with, empty_shards};
 use crate::host::interruption;
 
@@ -68,7 +69,11 @@ impl BackupArgs {
             } => ranges?,
         };
         let pairs = writer.pairs;
-        writer.finish()?;
+        if writer.finish()? == Durability::Unknown {
+            eprintln!(
+                "warning: this file system cannot flush the backup, so a power loss may undo it"
+            );
+        }
         warn_of_losses(&ranges);
         println!("Saved {} in {}.", keys(pairs), self.file.display());
         Ok(())
