@@ -151,6 +151,15 @@ impl Analysis {
         time_of_day(self.start_ns.saturating_add(at))
     }
 
+    /// The nodes that were removed from the membership before this time, and not added again.
+    pub(crate) fn removed_at(&self, at: u64) -> Vec<NodeId> {
+        let known = &self.memberships[..self.memberships.partition_point(|one| one.at <= at)];
+        let Some((current, earlier)) = known.split_last() else { return Vec::new() };
+        let was_removed =
+            |node: &NodeId| !current.has(*node) && earlier.iter().any(|one| one.has(*node));
+        self.nodes.iter().map(|node| node.number).filter(was_removed).collect()
+    }
+
     /// Whether nothing is known of the node just before this time.
     pub(crate) fn follows_gap(&self, node: NodeId, at: u64) -> bool {
         self.lost_records

@@ -48,7 +48,7 @@ impl Analysis {
             .min_by_key(|one| !one.seen.is_violation())
     }
 
-    /// The most important finding.
+    /// The most important findings.
     fn title(&self) -> String {
         let alarm = self.first_alarm();
         let outages = self.notable_outages();
@@ -69,12 +69,9 @@ impl Analysis {
                 self.evidence(one)
             }
         });
-        match (alarm, outage) {
-            (Some(alarm), Some(outage)) => format!("{alarm}. {outage}"),
-            (alarm, outage) => alarm
-                .or(outage)
-                .unwrap_or_else(|| "No outage was found in the recorded time".into()),
-        }
+        let nothing = alarm.is_none().then(|| "No outage was found in the recorded time".into());
+        let findings = [alarm, self.describe_removals(self.length_ns), outage.or(nothing)];
+        findings.into_iter().flatten().collect::<Vec<_>>().join(". ")
     }
 
     /// Which nodes were recorded, and when.
@@ -252,7 +249,8 @@ impl Analysis {
             let mut add = |line: std::fmt::Arguments<'_>| {
                 writeln!(text, "{line}").expect("a string takes everything");
             };
-            if self.notable_outages().next().is_none() && self.first_alarm().is_none() {
+            let is_calm = self.notable_outages().next().is_none() && self.first_alarm().is_none();
+            if is_calm || !self.removed_at(self.length_ns).is_empty() {
                 add(format_args!("\n{}.", self.title()));
             }
             for (heading, rows) in self.parts() {

@@ -153,6 +153,13 @@ impl Analysis {
         }
     }
 
+    /// Names the nodes that are no members any more at this time, without a full stop.
+    pub(crate) fn describe_removals(&self, at: u64) -> Option<String> {
+        let nodes = self.removed_at(at);
+        let verb = if nodes.len() == 1 { "was" } else { "were" };
+        (!nodes.is_empty()).then(|| format!("{} {verb} removed from the membership", list(&nodes)))
+    }
+
     /// Describes an outage without its cause, starting in lower case.
     pub(crate) fn describe_outage(&self, outage: &WriteOutage) -> String {
         let write = if outage.former_leaders.is_empty() { "write" } else { "new write" };

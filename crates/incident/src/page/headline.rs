@@ -11,7 +11,7 @@ use crate::timeline::{MS, Period};
 /// How long an error, or an outage that has ended, stays in the headline.
 const LINGERS_NS: u64 = 3_000 * MS;
 
-/// What matters most at a time: a violation or an error, then an outage, then any other fault.
+/// What matters most at a time: a violation or an error, then an outage, then any other fault, then a removal.
 pub(super) fn headline(analysis: &Analysis, at: u64, leader: Option<NodeId>) -> CaptionView {
     let observations = || analysis.observations.iter().take_while(|one| one.period.from <= at);
     let is_recent =
@@ -57,7 +57,10 @@ pub(super) fn headline(analysis: &Analysis, at: u64, leader: Option<NodeId>) -> 
             format!("The outage is over. {leads}"),
             format!("{} {}", describe(outage), cause(outage)),
         ),
-        _ => (0, leads, "The Report tab says what was checked.".into()),
+        _ => match analysis.describe_removals(at) {
+            Some(removals) => (0, format!("**Observed:** {removals}."), leads),
+            None => (0, leads, "The Report tab says what was checked.".into()),
+        },
     };
     let (call, tikv) = Default::default();
     CaptionView {

@@ -5,10 +5,11 @@
 
 use shardscope_incident::{Analysis, Incident};
 
+use crate::hard_cases::{fault, plan};
 use crate::judge::{EDGE_MS, Judge, SLACK_MS};
 use crate::plan::{Kind, Plan};
-use crate::record;
 use crate::world::MS;
+use crate::{record, record_plan};
 
 /// The page's first two lines, about every 50 ms and after each major event, such as the crash that silences the last
 /// node.
@@ -71,4 +72,17 @@ fn headlines_agree_with_the_faults_and_the_writes() {
         }
     }
     panic!("too little was compared: {leaders} leaders, {writes_checked} writes, {gaps} gaps");
+}
+
+/// Writes go on, so the report would otherwise find nothing.
+#[test]
+fn a_removed_node_is_named_first() {
+    const REMOVED: &str = "n3 was removed from the membership.";
+    let faults = [fault(3, Kind::Crash, 3_000, 2_000), fault(3, Kind::Remove, 4_000, 100)];
+    let recordings = record_plan(Plan { is_format_1: false, ..plan(1, &faults) }).1;
+    let text = Analysis::new(recordings.clone()).expect("there are records").to_text();
+    assert!(text.lines().nth(2).is_some_and(|first| first.starts_with(REMOVED)), "{text}");
+    for (ms, text) in headlines(recordings).iter().filter(|(ms, _)| !(4_000..5_500).contains(ms)) {
+        assert_eq!(text.contains(REMOVED), *ms > 4_000, "{ms}: {text}");
+    }
 }
