@@ -25,6 +25,7 @@ const TIMEOUT_MAX: Duration = Duration::from_secs(120);
 const DATA_RETRIES: u32 = 15;
 /// `tcp_fin_timeout`: how long a closed socket waits for the end of its peer's data.
 const ORPHAN_TIMEOUT: Duration = Duration::from_secs(60);
+const TIME_WAIT: Duration = Duration::from_secs(60);
 
 #[derive(Clone)]
 pub(super) struct Segment {
@@ -74,6 +75,8 @@ pub(super) struct Connection {
     unsent: VecDeque<u8>,
     has_shut_down: bool,
     has_sent_end: bool,
+    /// Whether it has sent its `End` before it got that of its peer.
+    has_ended_first: bool,
     /// The numbered segments from `acked` on.
     unacked: VecDeque<Body>,
     acked: u64,
@@ -131,6 +134,11 @@ impl Connection {
     pub(super) fn is_finished(&self) -> bool {
         let is_done = self.has_sent_end && self.unacked.is_empty() && self.has_peer_ended;
         self.closed.is_some() && self.signal.is_none() && (self.is_broken || is_done)
+    }
+
+    /// How long its port stays taken once it is finished.
+    pub(super) fn time_wait(&self) -> Option<Duration> {
+        (self.has_ended_first && !self.is_broken).then_some(TIME_WAIT)
     }
 
     pub(super) fn readiness(&self) -> Readiness {
@@ -225,7 +233,9 @@ impl Connection {
     /// Breaks the connection without telling the peer. What has arrived can still be read.
     pub(super) fn break_off(&mut self, error: Error) {
         if !std::mem::replace(&mut self.is_broken, true) {
-            self.error = Some(error);
+            let is_close_wait = self.has_peer_ended && !self.has_shut_down;
+            let is_broken_pipe = error == Error::Reset && is_close_wait;
+            self.error = Some(if is_broken_pipe { Error::BrokenPipe } else { error });
             (self.unsent, self.unacked, self.retry, self.signal) = Default::default();
         }
     }
@@ -308,7 +318,7 @@ impl Connection {
             self.sent_bytes += count as u64;
         }
         if self.has_shut_down && self.unsent.is_empty() && !self.has_sent_end {
-            self.has_sent_end = true;
+            (self.has_sent_end, self.has_ended_first) = (true, !self.has_peer_ended);
             self.unacked.push_back(Body::End);
         }
         count

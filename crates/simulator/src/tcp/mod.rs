@@ -100,6 +100,7 @@ pub(crate) struct Options {
     pub(crate) user_timeout: Option<Duration>,
     pub(crate) open_retries: u32,
     pub(crate) resets_on_close: bool,
+    pub(crate) reuses_address: bool,
     pub(crate) shares_port: bool,
     /// It only decides a remark, because Nagle's algorithm is not simulated.
     pub(crate) has_no_delay: bool,
@@ -115,6 +116,7 @@ impl Default for Options {
             user_timeout: None,
             open_retries: 6,
             resets_on_close: false,
+            reuses_address: false,
             shares_port: false,
             has_no_delay: false,
         }
@@ -169,6 +171,8 @@ struct State {
     changed: Vec<SocketId>,
     /// The nodes that have lost power. They do not even refuse connections.
     powered_off: BTreeSet<u16>,
+    /// The node and the address of servers that have closed a connection first, and until when that takes their port.
+    time_waits: BTreeMap<(u16, SocketAddr), (Options, Time)>,
     /// The node that last listened on a port.
     port_owners: BTreeMap<u16, u16>,
     /// For each link: the number of its segments, and when the last one arrives.
@@ -230,12 +234,16 @@ impl Tcp {
         let socket = state.sockets.get(&id).ok_or(Error::WouldBlock)?;
         let Kind::New { options, .. } = socket.kind else { return Err(Error::InvalidArgument) };
         let address = with_port(id, wanted);
-        let is_taken = state.listeners(socket.node).any(|(_, other, other_options)| {
+        let overlaps = |other: SocketAddr, other_options: Options| {
             let is_any = address.ip().is_unspecified() || other.ip().is_unspecified();
             (other.port(), other.is_ipv4()) == (address.port(), address.is_ipv4())
                 && (is_any || other.ip() == address.ip())
                 && !(options.shares_port && other_options.shares_port)
-        });
+        };
+        let is_taken = state.listeners(socket.node).any(|(_, at, own)| overlaps(at, own))
+            || state.server_ends(socket.node, self.runtime.now()).any(|(at, own)| {
+                overlaps(at, own) && !(options.reuses_address && own.reuses_address)
+            });
         if is_taken {
             return Err(Error::AddressInUse);
         }
@@ -409,6 +417,7 @@ impl Tcp {
         let state = &mut *self.state.borrow_mut();
         if loses_power {
             state.powered_off.insert(node);
+            state.time_waits.retain(|(own, _), _| *own != node);
             return state.sockets.retain(|_, socket| socket.node != node);
         }
         let own = state.sockets.iter().filter(|(_, socket)| socket.node == node);
@@ -472,6 +481,15 @@ impl State {
             }
             _ => None,
         })
+    }
+
+    /// The addresses of a node's accepted connections, including those in TIME_WAIT.
+    fn server_ends(&self, node: u16, now: Time) -> impl Iterator<Item = (SocketAddr, Options)> {
+        let open = self.connections().filter(|(id, own, _)| !id.is_caller() && own.is_open());
+        let waiting = self.time_waits.iter().filter(move |(_, (_, until))| now < *until);
+        (open.map(|(_, own, route)| (route.from, own.options)))
+            .chain(waiting.map(|(at, (options, _))| (*at, *options)))
+            .filter_map(move |((own, at), options)| (own == node).then_some((at, options)))
     }
 
     /// The socket that accepts connections to this address. `[::]` also accepts IPv4.

@@ -196,6 +196,21 @@ fn a_reset_reaches_both_ends_and_closed_sockets_are_freed() {
 }
 
 #[test]
+fn a_closed_port_is_free_after_a_minute_or_a_power_loss() {
+    let seconds_until_free = |loses_power| {
+        let pair = Pair::new(1, Options::default());
+        pair.tcp.crash(2, false);
+        pair.pass(SECOND / 2);
+        pair.tcp.close(pair.client);
+        pair.pass(SECOND / 2);
+        pair.tcp.crash(2, loses_power);
+        let is_free = || pair.tcp.bind(pair.tcp.open(2, [0; 4].into()), server_address()).is_ok();
+        (0..100).find(|_| (is_free(), pair.pass(SECOND)).0)
+    };
+    assert_eq!([false, true].map(seconds_until_free), [Some(60), Some(0)]);
+}
+
+#[test]
 fn addresses_can_be_names_or_urls() {
     let texts = ["http://Node-1:80/raft", "node-1:81", "[::1]:82", "localhost:83", "0.0.0.0:84"];
     let addresses = Addresses::parse(&texts.map(String::from)).expect("they are valid");

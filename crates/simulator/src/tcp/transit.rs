@@ -54,6 +54,9 @@ impl Tcp {
                 self.at(due, move |tcp, state| tcp.time_out(state, id, due));
             }
             if connection.is_finished() {
+                if let Some(duration) = connection.time_wait().filter(|_| !id.is_caller()) {
+                    state.time_waits.insert(route.from, (connection.options, now + duration));
+                }
                 state.sockets.remove(&id);
             }
             if new_bytes > 0 && id.is_caller() {

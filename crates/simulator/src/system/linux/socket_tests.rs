@@ -8,6 +8,7 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use shardscope_runtime::runtime::{Owner, Runtime, Time, WakeOrder};
+use socket2::{Domain, Socket, Type};
 
 use super::{Processes, RunThread};
 use crate::system::{Environment, Host};
@@ -120,6 +121,13 @@ fn transcript() -> Result<Vec<String>> {
         &[client.read(&mut buffer), client.read(&mut buffer), client.write(b"g")].map(kind),
     );
 
+    let (mut client, server) = connect(&listener)?;
+    drop(server);
+    poll(&client, libc::POLLIN);
+    note("write after the peer's end", &kind(client.write(b"h")));
+    poll(&client, 0);
+    note("write after its reset", &[client.write(b"i"), client.read(&mut buffer)].map(kind));
+
     listener.set_nonblocking(true)?;
     note("accept nothing", &kind(listener.accept().map(|_| 0)));
     Ok(lines)
@@ -130,6 +138,44 @@ fn simulated_sockets_answer_as_real_ones_do() {
     let real = transcript().expect("the loopback device works");
     let (simulated, _) = on_node(true, transcript);
     assert_eq!(simulated.expect("the same calls succeed"), real);
+}
+
+/// Listens with or without `SO_REUSEADDR`, which Rust's own listeners always set.
+fn listen(port: u16, reuses: bool) -> Result<TcpListener> {
+    let socket = Socket::new(Domain::IPV4, Type::STREAM, None)?;
+    socket.set_reuse_address(reuses)?;
+    socket.bind(&SocketAddr::from(([127, 0, 0, 1], port)).into())?;
+    socket.listen(1)?;
+    Ok(socket.into())
+}
+
+/// Whether a server can listen on its port again, after it has ended with an open connection.
+fn restarts(reuses: [bool; 2], closes_first: bool, has_client_closed: bool) -> Result<bool> {
+    let listener = listen(0, reuses[0])?;
+    let (port, (client, server)) = (listener.local_addr()?.port(), connect(&listener)?);
+    if !closes_first {
+        client.shutdown(Shutdown::Write)?;
+        poll(&server, libc::POLLIN);
+    }
+    drop((listener, server));
+    poll(&client, libc::POLLIN);
+    let _open = (!has_client_closed).then_some(client);
+    std::thread::sleep(Duration::from_millis(50));
+    Ok(listen(port, reuses[1]).is_ok())
+}
+
+#[test]
+fn a_port_stays_taken_after_a_restart_as_a_real_one_does() {
+    let all = || {
+        let outcome = |bits: u8| {
+            let has = |bit: u8| bits >> bit & 1 == 1;
+            restarts([has(0), has(1)], has(2), has(3)).expect("the loopback device works")
+        };
+        Vec::from_iter((0..16).map(outcome))
+    };
+    let real = all();
+    assert!(real.contains(&false) && real.contains(&true));
+    assert_eq!(on_node(true, all).0, real);
 }
 
 #[test]

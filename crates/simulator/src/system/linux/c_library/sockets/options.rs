@@ -37,6 +37,7 @@ fn set(Socket { all, id, .. }: Socket<'_>, name: (c_int, c_int), value: &[u8]) -
     let seconds = || within(32_767).map(|seconds| Duration::from_secs(seconds.into()));
     match name {
         (SOL_SOCKET, libc::SO_KEEPALIVE) => options.keeps_alive = is_on,
+        (SOL_SOCKET, libc::SO_REUSEADDR) => options.reuses_address = is_on,
         (SOL_SOCKET, libc::SO_REUSEPORT) => options.shares_port = is_on,
         (SOL_SOCKET, libc::SO_LINGER) => options.resets_on_close = is_on && number(1) == 0,
         (IPPROTO_TCP, libc::TCP_NODELAY) => options.has_no_delay = is_on,
