@@ -29,7 +29,7 @@ thread_local! {
 /// The threads of one run. It is never freed, because they may outlive it.
 pub(super) struct Scheduler {
     main: &'static Thread,
-    others: RefCell<Vec<&'static Thread>>,
+    pub(super) others: RefCell<Vec<&'static Thread>>,
     /// The wall clock at the start of the run, since 1970.
     pub(super) date: Cell<Duration>,
     /// `None` unless the run simulates sockets.

@@ -145,6 +145,23 @@ fn threads_take_turns_at_the_locks_of_the_c_library() {
     assert_eq!((waited, timed_out), (Duration::from_secs(7), true));
 }
 
+/// OpenSSL takes millions of locks to load its certificates. The borrow would make any use of the scheduler panic.
+#[test]
+fn an_uncontended_lock_does_not_involve_the_scheduler() {
+    let run = |report: &mut dyn FnMut([i32; 2])| {
+        report(on_node(1, async || {
+            let mut lock = libc::PTHREAD_RWLOCK_INITIALIZER;
+            let own = super::Simulated::even_if_bypassed().expect("it runs on a node");
+            let _threads = own.scheduler.others.borrow_mut();
+            // SAFETY: the lock is initialized, and does not move.
+            unsafe {
+                [libc::pthread_rwlock_wrlock(&mut lock), libc::pthread_rwlock_unlock(&mut lock)]
+            }
+        }));
+    };
+    assert_eq!(super::isolated(1, run, |_| ()).result.ok(), Some([0, 0]));
+}
+
 #[test]
 fn a_planned_failure_hits_every_kind_of_change() {
     use std::io::{IoSlice, Write};

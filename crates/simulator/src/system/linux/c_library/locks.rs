@@ -1,7 +1,7 @@
 //! Waiting for other threads: Rust does it with futexes, and C and C++ with the C library's locks.
 
 use std::ffi::c_int;
-use std::sync::atomic::{AtomicI32, AtomicU32, Ordering};
+use std::sync::atomic::{AtomicI32, AtomicU32, AtomicUsize, Ordering};
 use std::time::Duration;
 
 use libc::{clockid_t, pthread_cond_t, pthread_mutex_t, pthread_rwlock_t, sem_t, timespec};
@@ -15,6 +15,10 @@ use crate::system::replace::fail;
 const CONTENDED: u32 = 2;
 /// How long another test may hold a global mutex.
 const OTHER_TEST_MAX: Duration = Duration::from_secs(1);
+
+/// The number of simulated threads that wait for a lock or a semaphore of the C library. Usually it is 0, and then an
+/// unlock has nobody to wake.
+static WAITING: AtomicUsize = AtomicUsize::new(0);
 
 /// Performs a futex operation, if the calling thread is simulated.
 ///
@@ -74,7 +78,7 @@ replace! {
     }
 
     fn pthread_mutex_unlock(mutex: *mut pthread_mutex_t) -> c_int, with original {
-        waking(mutex, usize::MAX, original)
+        unlock(mutex, original)
     }
 
     fn pthread_rwlock_rdlock(shared: *mut pthread_rwlock_t) -> c_int, with original {
@@ -88,7 +92,7 @@ replace! {
     }
 
     fn pthread_rwlock_unlock(shared: *mut pthread_rwlock_t) -> c_int, with original {
-        waking(shared, usize::MAX, original)
+        unlock(shared, original)
     }
 
     fn sem_wait(semaphore: *mut sem_t) -> c_int, with original {
@@ -98,7 +102,7 @@ replace! {
     }
 
     fn sem_post(semaphore: *mut sem_t) -> c_int, with original {
-        waking(semaphore, usize::MAX, original)
+        unlock(semaphore, original)
     }
 
     fn pthread_cond_wait(condition: *mut pthread_cond_t, mutex: *mut pthread_mutex_t) -> c_int, with original {
@@ -132,15 +136,23 @@ fn lock<T>(
     can_wait: impl Fn(Simulated) -> bool,
 ) -> Option<c_int> {
     loop {
-        let result = Simulated::with(|own| match try_lock() {
-            libc::EBUSY => can_wait(own)
-                .then(|| own.wait(Key::Object(object.addr()), None))
-                .map(|_| libc::EBUSY),
-            result => Some(result),
-        })??;
+        let result = try_lock();
         if result != libc::EBUSY {
             return Some(result);
         }
+        let wait = |own: Simulated| {
+            WAITING.fetch_add(1, Ordering::Relaxed);
+            own.wait(Key::Object(object.addr()), None);
+            WAITING.fetch_sub(1, Ordering::Relaxed);
+        };
+        Simulated::with(|own| can_wait(own).then(|| wait(own)))??;
+    }
+}
+
+fn unlock<T>(object: *mut T, release: impl FnOnce(*mut T) -> c_int) -> c_int {
+    match WAITING.load(Ordering::Relaxed) {
+        0 => release(object),
+        _ => waking(object, usize::MAX, release),
     }
 }
 
