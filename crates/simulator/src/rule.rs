@@ -100,11 +100,6 @@ rules! {
 }
 
 impl Rule {
-    /// Whether the cause can be in OpenRaft. Otherwise it is in the application.
-    pub(crate) fn can_be_openraft(self) -> bool {
-        matches!(self, Self::RaftPanic | Self::RaftError | Self::Guarantee | Self::NoRecovery)
-    }
-
     /// Whether the process of the run has ended, so that it has left no film.
     pub(crate) fn is_abort(self) -> bool {
         matches!(self, Self::Stall | Self::Deadlock | Self::Exit)
@@ -163,6 +158,18 @@ impl DefectId {
     /// The cluster has no leader, because only a removed voter could be elected.
     pub(crate) fn of_removed_voter() -> Self {
         Rule::NoRecovery.at("removed-voter")
+    }
+
+    /// A node stays behind, because the application has removed it from the membership.
+    pub(crate) fn of_removed_node() -> Self {
+        Rule::NoRecovery.at("removed-node")
+    }
+
+    /// Whether the cause can be in OpenRaft. Otherwise it is in the application.
+    pub(crate) fn can_be_openraft(&self) -> bool {
+        use Rule::{Guarantee, NoRecovery, RaftError, RaftPanic};
+        matches!(self.rule, RaftPanic | RaftError | Guarantee | NoRecovery)
+            && *self != Self::of_removed_node()
     }
 
     /// Whether `pattern` is this id, or its start up to a `/` or a `:`.
@@ -230,7 +237,7 @@ mod tests {
     use super::*;
 
     fn panic_at(location: &str, text: &str) -> DefectId {
-        let panic = Panic { location: location.into(), text: text.into() };
+        let panic = Panic { location: location.into(), text: text.into(), backtrace: None };
         DefectId::of_panic(&panic, Some(Call::APPLY))
     }
 

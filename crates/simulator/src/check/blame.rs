@@ -30,7 +30,7 @@ pub(super) enum Blame {
 impl Blame {
     pub(super) fn without_reference(version: &str, problem: &Problem) -> Self {
         match known_defect(version, problem) {
-            _ if !problem.id.rule.can_be_openraft() => Self::Application,
+            _ if !problem.id.can_be_openraft() => Self::Application,
             Some(defect) => Self::KnownDefect(defect),
             None => Self::Unknown { has_reference: false },
         }

@@ -3,6 +3,7 @@
 mod blame;
 mod cargo;
 mod coverage;
+mod cuts;
 mod defects;
 mod parallel;
 mod report;
@@ -74,6 +75,16 @@ impl Finding {
     /// A run that hangs or ends its process has no film.
     fn can_be_shown(&self) -> bool {
         !self.problem.id.rule.is_abort() && !self.problem.is_limit()
+    }
+
+    #[expect(clippy::print_stderr, reason = "the test harness shows it as the test's own output")]
+    fn print_backtrace(&self, backtrace: Option<String>) {
+        if let Some(backtrace) = backtrace {
+            eprintln!(
+                "seed {}: {}\nstack backtrace:\n{backtrace}",
+                self.trial.seed, self.problem.text
+            );
+        }
     }
 
     /// Keeps only the faults that came before the problem.
@@ -190,15 +201,16 @@ impl Test {
         if !finding.can_be_shown() {
             return self.failure(&finding);
         }
-        let Outcome { problem, film, .. } =
+        let Outcome { problem, film, backtrace, .. } =
             finding.trial.run(&self.application, Detail::Film(finding.problem.time));
         let Some(problem) = problem.filter(|problem| problem.id == finding.problem.id) else {
-            let failure = self.failure(&finding);
             let text = "A second run with the same seed and faults did not fail like this, so something in the application does \
                         not follow from the seed";
+            let failure = self.failure(&finding);
             return Failure { problem: format!("{}.\n\n{text}", failure.problem), ..failure };
         };
         finding.problem = problem;
+        finding.print_backtrace(backtrace);
         self.with_page(&finding, page, film)
     }
 
@@ -268,14 +280,17 @@ impl Test {
                     .observer()
                     .report(Rule::Timeout, "the test did not end within an hour of virtual time");
             }
-            let found = run.group.observer().check().map(|problem| (problem, run.take_film()));
+            let found = run.group.observer().check();
+            let found = found.map(|found| (found, run.take_film(), run.record.backtrace.take()));
             (found, run.group.processes().has_real_sockets())
         });
         self.warn_of_real_sockets(has_real_sockets);
-        let Some((problem, film)) = found else {
+        let Some((problem, film, backtrace)) = found else {
             return Ok(result.take().expect("the test has ended"));
         };
         let blame = Blame::without_reference(self.setup.version, &problem);
-        Err(self.with_page(&Finding { trial: Trial::new(seed, plan), problem, blame }, "run", film))
+        let finding = Finding { trial: Trial::new(seed, plan), problem, blame };
+        finding.print_backtrace(backtrace);
+        Err(self.with_page(&finding, "run", film))
     }
 }

@@ -4,27 +4,14 @@ use std::time::{Duration, Instant};
 
 use shardscope_engine::shrink::remove_parts;
 
+use super::cuts::Cuts;
 use super::trial::{Detail, Trial};
 use super::{Finding, Test};
-use crate::fault::Fault;
 use crate::plan::Plan;
 
 /// A simpler run counts as passed if it has not failed this many election timeouts after the original. Most of these
 /// runs do pass, and would otherwise go on until their cluster has recovered.
 const GRACE_TIMEOUTS: u32 = 3;
-
-/// Kinds of faults, each with its end. Most failures need only one or two kinds.
-const GROUPS: [fn(&Fault) -> bool; 6] = {
-    use Fault::*;
-    [
-        |fault| matches!(fault, SlowDisk(..) | Pause(_) | Resume(_) | MoveClock(..)),
-        |fault| matches!(fault, FailFile(_) | FailSnapshot | FillDisk(..) | FreeDisk(_)),
-        |fault| matches!(fault, Demote(_) | Join(_)),
-        |fault| matches!(fault, Isolate(_) | IsolateLeader | Cut(..) | LoseMessages(_) | HealLinks),
-        |fault| matches!(fault, CrashIn(..) | CrashAfter(_) | CrashAtTruncation),
-        |fault| matches!(fault, Crash(_) | Restart(_)),
-    ]
-};
 
 /// A search in progress. Its finding is the simplest so far.
 struct Search<'a> {
@@ -47,13 +34,20 @@ impl Test {
             is_out_of_time: false,
             rejected: Vec::new(),
         };
-        search.remove_groups();
+        search.make_cuts();
         search.remove_parts();
+        let mut minimal: Option<Finding> = None;
         loop {
             while search.remove_single_faults() {}
-            let is_minimal = !search.is_out_of_time;
+            if search.is_out_of_time {
+                // Minimal faults are worth more than the same faults in a simpler world.
+                let count = search.plan().faults.len();
+                let minimal = minimal.filter(|earlier| earlier.trial.plan.faults.len() == count);
+                return minimal.map(|earlier| *finding = earlier).is_some();
+            }
+            minimal = Some(search.finding.clone());
             if !search.reset_settings() {
-                return is_minimal;
+                return true;
             }
         }
     }
@@ -88,14 +82,10 @@ impl Search<'_> {
         true
     }
 
-    fn remove_groups(&mut self) {
-        // The last faults before a failure are often all that it needs.
-        let keep_last = |plan: &mut Plan, count: usize| {
-            plan.faults.drain(..plan.faults.len().saturating_sub(count));
-        };
-        [0, 1, 2, 4].into_iter().any(|count| self.attempt(|plan| keep_last(plan, count)));
-        for is_in_group in GROUPS {
-            self.attempt(|plan| plan.faults.retain(|timed| !is_in_group(&timed.fault)));
+    fn make_cuts(&mut self) {
+        let mut cuts = Cuts::all();
+        while let Some(left) = cuts.take_largest(&self.plan().faults) {
+            self.attempt(|plan| plan.faults = left);
         }
     }
 

@@ -54,6 +54,7 @@ pub(super) struct Outcome {
     pub(super) refusal: Option<String>,
     pub(super) events: Vec<String>,
     pub(super) film: String,
+    pub(super) backtrace: Option<String>,
     pub(super) tested: Tested,
     /// What the application has printed.
     #[serde(skip)]
@@ -123,7 +124,8 @@ impl Trial {
             sockets: group.sockets_tested(problem.is_none()),
             has_real_sockets: group.processes().has_real_sockets(),
         };
-        (Outcome { problem, refusal, events, film, tested, output: String::new() }, run)
+        let (backtrace, output) = (run.record.backtrace.take(), String::new());
+        (Outcome { problem, refusal, events, film, backtrace, tested, output }, run)
     }
 }
 

@@ -168,7 +168,8 @@ impl Load {
         );
         // If a call hangs, OpenRaft is waiting for the application, so the application is at fault.
         let call = group.nodes().find_map(|(_, state)| state.stores.hanging_call());
-        let (id, text) = match (call, self.blocked_election().or_else(|| self.obstacle())) {
+        let cause = self.blocked_election().or_else(|| self.removal()).or_else(|| self.obstacle());
+        let (id, text) = match (call, cause) {
             (Some(call), _) => (Rule::Hang.at(call.0), text),
             (None, Some((id, reason))) => (id, format!("{reason}. Now, {text}")),
             (None, None)
@@ -199,6 +200,15 @@ impl Load {
         let reason = "no voter can win an election, because a removed one has a longer log and does not campaign";
         (is_blocked && !voters.is_empty())
             .then(|| (DefectId::of_removed_voter(), reason.to_owned()))
+    }
+
+    /// The reason, if a node can never catch up. No fault removes a node: a demoted voter stays a learner.
+    fn removal(&self) -> Option<(DefectId, String)> {
+        let reason = format!(
+            "your application has removed {} from the membership, and only members get entries",
+            self.group.removed_nodes()?.0
+        );
+        Some((DefectId::of_removed_node(), reason))
     }
 
     /// What an application with sockets has shown about why it does not recover.

@@ -14,6 +14,7 @@ mod view;
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
 use std::sync::Arc;
+use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 
 use shardscope_engine::cluster::ElectionSettings;
@@ -58,6 +59,9 @@ struct Inner {
     call_faults: Rc<CallFaults>,
     /// Number of membership changes in progress that are part of a run's faults.
     changes: Cell<u32>,
+    /// Whether the start or the server of any node has had to wait. If not, it may be a synchronous `main`, with a
+    /// `block_on` of its own.
+    is_program_async: Cell<bool>,
     /// The requests that the application's own clients are sending, oldest first.
     own_writes: RefCell<Vec<(Time, Request)>>,
 }
@@ -120,6 +124,7 @@ impl Group {
         let call_faults = Rc::new(CallFaults::new(&world));
         let node = |node: u16| {
             let host = Host::new(setup.power_loss, runtime.rng("power loss", &[node.into()]));
+            host.takes_backtraces.store(observer.record.has_reader, Relaxed);
             let make_disk = || host.files.make_disk(|| instance.make_disk(node));
             runtime.enter(Owner::WORLD, || with_real_names(setup.uses_tokio, make_disk));
             let stores =
@@ -159,6 +164,7 @@ impl Group {
             sockets,
             call_faults,
             changes: Cell::default(),
+            is_program_async: Cell::default(),
             own_writes: RefCell::default(),
         }));
         (1..=group.setup().member_count()).for_each(|node| group.start_node(node));

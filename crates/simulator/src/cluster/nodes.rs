@@ -1,5 +1,6 @@
 //! How a node starts, answers other nodes, and stops.
 
+use std::future::poll_fn;
 use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
@@ -17,7 +18,7 @@ use crate::message::{Message, Replica};
 use crate::problem::Problem;
 use crate::rule::{Call, Rule};
 use crate::situation::Situation;
-use crate::system::run_program;
+use crate::system::{in_block_on, run_program};
 
 /// How long a node is down if it restarts by itself.
 const DOWN: Duration = Duration::from_millis(100);
@@ -118,9 +119,16 @@ impl Group {
         raft.initialize(count).await;
     }
 
-    fn spawn_program(&self, node: u16, call: Call<'static>, program: Program) {
+    fn spawn_program(&self, node: u16, call: Call<'static>, mut program: Program) {
         let group = self.clone();
         let run = Box::pin(async move {
+            let is_async = &group.0.is_program_async;
+            let program = poll_fn(|task| {
+                let mut poll = || program.as_mut().poll(task);
+                let poll = if is_async.get() { in_block_on(poll) } else { poll() };
+                is_async.update(|is_async| is_async || poll.is_pending());
+                poll
+            });
             match program.await {
                 Ok(_kept) => std::future::pending().await,
                 Err(error) => group.exit_node(node, call, error),

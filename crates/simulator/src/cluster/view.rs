@@ -3,8 +3,10 @@
 use std::time::Duration;
 
 use shardscope_engine::group::{ALL, GroupReplica, GroupState};
+use shardscope_engine::statements::{list, newest_caption};
 use shardscope_engine::view::{
-    LogEntryView, LogView, NodeStatus, NodeView, ProgressView, ReplicaView, RoleView, View,
+    Availability, LogEntryView, LogView, NodeStatus, NodeView, ProgressView, ReplicaView, RoleView,
+    View,
 };
 use shardscope_runtime::event::Role;
 use shardscope_runtime::id::{NodeId, ShardId, term_of};
@@ -34,6 +36,27 @@ impl Group {
             .max_by_key(|status| status.membership)
             .map(|status| status.members)
             .unwrap_or_default()
+    }
+
+    /// The names of the nodes that were removed from the membership, and their number.
+    pub(super) fn removed_nodes(&self) -> Option<(String, usize)> {
+        let names = Vec::from_iter(self.observer().removed_nodes().iter().map(NodeId::to_string));
+        (!names.is_empty()).then(|| (list(&names, "and"), names.len()))
+    }
+
+    /// Puts a removal before the headline, unless that is about an outage, or a script has written it.
+    pub(crate) fn name_removals(&self, view: &mut View) {
+        let (Some((names, count)), Some((_, at))) = (self.removed_nodes(), newest_caption(view))
+        else {
+            return;
+        };
+        let is_writable = view.shards.iter().all(|one| one.availability == Availability::Writable);
+        let headline = &mut view.captions[at];
+        if is_writable && headline.statement.take().is_some() {
+            let verb = if count == 1 { "was" } else { "were" };
+            let removal = format!("**{names}** {verb} removed from the membership.");
+            headline.more = std::mem::replace(&mut headline.say, removal).replace("**", "");
+        }
     }
 
     /// Whether the leader on this node reaches a majority that can store entries.

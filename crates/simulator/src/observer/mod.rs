@@ -1,12 +1,13 @@
 //! Collects the events and facts of a run, and passes them to the checkers.
 
 mod model;
+mod state;
 mod states;
 mod terms;
 
 use std::any::Any;
 use std::cell::{Cell, RefCell};
-use std::collections::{BTreeMap, btree_map};
+use std::collections::{BTreeMap, BTreeSet, btree_map};
 use std::rc::Rc;
 
 use shardscope_runtime::checker::{Checkers, Property, raft_properties};
@@ -23,7 +24,8 @@ use crate::rule::{DefectId, Rule};
 use crate::system::Limit;
 
 pub(crate) use model::{Comparisons, Model, Replay};
-pub(crate) use states::{Difference, State, States};
+pub(crate) use state::State;
+pub(crate) use states::{Difference, Reload, Source, States};
 pub(crate) use terms::Terms;
 
 /// Number of events after which the checkers run.
@@ -44,6 +46,8 @@ pub(crate) struct Observer {
     pub(crate) probe: Probe,
     terms: Rc<Terms>,
     checked_until: Cell<u64>,
+    /// Whether any node has crashed yet.
+    pub(crate) has_crash: Cell<bool>,
     /// The entries that some node has begun to apply, by index.
     applied: RefCell<BTreeMap<u64, LogId>>,
     /// Those of them that contain a membership.
@@ -73,6 +77,7 @@ impl Observer {
             runtime,
             terms,
             checked_until: Cell::default(),
+            has_crash: Cell::default(),
             applied: RefCell::default(),
             memberships: RefCell::default(),
             first_entries: RefCell::default(),
@@ -89,7 +94,7 @@ impl Observer {
         // The checkers run in batches, so they may not have seen an earlier one yet.
         self.check();
         let (time, text) = (self.runtime.now(), text.into());
-        self.record.report(match Limit::of_error(&text) {
+        self.record.report(match Limit::of_error(&text).filter(|_| self.has_crash.get()) {
             Some(limit) => Problem::of_limit(time, 0, limit),
             None => Problem { time, id: id.into(), text },
         });
@@ -181,6 +186,15 @@ impl Observer {
     pub(crate) fn membership_at(&self, last: Option<LogId>) -> Option<LogId> {
         let last = last?.index;
         self.memberships.borrow().iter().rfind(|entry| entry.id.index <= last).map(|entry| entry.id)
+    }
+
+    /// The nodes that an applied membership has had, and that the newest one lacks.
+    pub(crate) fn removed_nodes(&self) -> Vec<NodeId> {
+        let entries = self.memberships.borrow();
+        let mut all = entries.iter().filter_map(|entry| entry.members.as_ref());
+        let Some(newest) = all.next_back() else { return Vec::new() };
+        let former: BTreeSet<u16> = all.flat_map(|members| members.nodes.clone()).collect();
+        former.into_iter().filter(|node| !newest.nodes.contains(node)).map(NodeId).collect()
     }
 
     /// The applied entry with this id, if it has a membership.

@@ -1,173 +1,43 @@
-//! Compares the states of all nodes.
+//! Compares the states of all nodes, and remembers where each may have gone wrong.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
-use std::fmt::{self, Write as _};
-use std::hash::{Hash, Hasher};
+use std::fmt;
 
 use shardscope_runtime::id::NodeId;
 
-/// Number of equal values that a report shows before and after a difference.
-const EQUAL_SHOWN: usize = 2;
-/// How many values it shows at most, and how many bytes of each.
-const VALUES_SHOWN: usize = 12;
-const BYTES_SHOWN: usize = 64;
+use super::state::{State, difference};
 
-/// What a test compares of a node's state.
-#[derive(Clone)]
-pub(crate) struct State {
-    pub(crate) digest: u64,
-    /// The values in it. Empty if no report will show them.
-    values: Vec<Value>,
-}
-
-#[derive(Clone, PartialEq)]
-enum Value {
-    Number(String),
-    Bytes(Vec<u8>),
-}
-
-impl Value {
-    /// Of many bytes, it shows only those around this offset.
-    fn text(&self, offset: usize) -> String {
-        let bytes = match self {
-            Self::Number(number) => return number.clone(),
-            Self::Bytes(bytes) => bytes,
-        };
-        let from =
-            offset.saturating_sub(BYTES_SHOWN / 2).min(bytes.len().saturating_sub(BYTES_SHOWN));
-        let to = bytes.len().min(from + BYTES_SHOWN);
-        let shown = match str::from_utf8(&bytes[from..to]) {
-            Ok(text) => format!("{text:?}"),
-            Err(_) => format!("b\"{}\"", bytes[from..to].escape_ascii()),
-        };
-        format!(
-            "{}{shown}{}",
-            if from > 0 { "…" } else { "" },
-            if to < bytes.len() { "…" } else { "" }
-        )
-    }
-}
-
-impl State {
-    /// Reads the state from what it hashes. `has_reader` is whether a report will show it.
-    pub(crate) fn new(value: &impl Hash, has_reader: bool) -> Self {
-        let digest = shardscope_runtime::trace::digest_of(value);
-        let mut values = Values::default();
-        if has_reader {
-            value.hash(&mut values);
-            values.end_text();
-        }
-        Self { digest, values: values.list }
-    }
-}
-
-/// Lists the values that are hashed.
+/// The states after each entry.
 #[derive(Default)]
-struct Values {
-    list: Vec<Value>,
-    text: Vec<u8>,
+pub(crate) struct States {
+    first: RefCell<BTreeMap<u64, Reached>>,
+    /// The last reload of each node whose state has matched no other since.
+    unconfirmed: RefCell<BTreeMap<NodeId, Reload>>,
 }
 
-impl Values {
-    fn end_text(&mut self) {
-        if !self.text.is_empty() {
-            self.list.push(Value::Bytes(std::mem::take(&mut self.text)));
-        }
-    }
-
-    fn add(&mut self, number: impl fmt::Display + Copy) {
-        self.end_text();
-        self.list.push(Value::Number(number.to_string()));
-    }
+/// The first state that a node reached after an entry.
+struct Reached {
+    node: NodeId,
+    state: State,
+    unconfirmed: Option<Reload>,
 }
 
-impl Hasher for Values {
-    fn write(&mut self, bytes: &[u8]) {
-        self.text.extend(bytes);
-    }
-
-    fn write_u8(&mut self, byte: u8) {
-        // A hashed string ends with this byte.
-        if byte == 0xff && !self.text.is_empty() { self.end_text() } else { self.add(byte) }
-    }
-
-    fn write_u16(&mut self, number: u16) {
-        self.add(number);
-    }
-
-    fn write_u32(&mut self, number: u32) {
-        self.add(number);
-    }
-
-    fn write_u64(&mut self, number: u64) {
-        self.add(number);
-    }
-
-    fn write_u128(&mut self, number: u128) {
-        self.add(number);
-    }
-
-    fn write_i8(&mut self, number: i8) {
-        self.add(number);
-    }
-
-    fn write_i16(&mut self, number: i16) {
-        self.add(number);
-    }
-
-    fn write_i32(&mut self, number: i32) {
-        self.add(number);
-    }
-
-    fn write_i64(&mut self, number: i64) {
-        self.add(number);
-    }
-
-    fn write_i128(&mut self, number: i128) {
-        self.add(number);
-    }
-
-    /// The length of a list, or which variant of an enum a value is.
-    fn write_usize(&mut self, _: usize) {
-        self.end_text();
-    }
-
-    fn write_isize(&mut self, _: isize) {
-        self.end_text();
-    }
-
-    fn finish(&self) -> u64 {
-        0
-    }
+/// A node has got its whole state in another way than by `apply`.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub(crate) struct Reload {
+    pub(crate) node: NodeId,
+    /// The last entry in that state.
+    pub(crate) index: u64,
+    pub(crate) source: Source,
 }
 
-/// The first state that a node reached after each entry.
-#[derive(Default)]
-pub(crate) struct States(RefCell<BTreeMap<u64, (NodeId, State)>>);
-
-impl States {
-    /// Whether the state after some entry differs from that after another one.
-    pub(crate) fn has_changed(&self) -> bool {
-        let states = self.0.borrow();
-        let mut digests = states.values().map(|(_, state)| state.digest);
-        digests.next().is_some_and(|first| digests.any(|other| other != first))
-    }
-
-    /// Compares the state of `node` after the entry at `index` with the first one there.
-    pub(crate) fn compare(&self, index: u64, node: NodeId, state: &State) -> Option<Difference> {
-        let mut states = self.0.borrow_mut();
-        let (first_node, first) = states.entry(index).or_insert_with(|| (node, state.clone()));
-        (first.digest != state.digest).then(|| {
-            let (from, label) = match *first_node == node {
-                true => {
-                    ("its earlier state at the same index".to_owned(), format!("{node} before"))
-                }
-                false => (format!("that of {first_node}"), first_node.to_string()),
-            };
-            Difference { from, values: difference((&label, first), (&node.to_string(), state)) }
-        })
-    }
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub(crate) enum Source {
+    Restart,
+    /// Such a state has probably come from the snapshot.
+    RestartAtSnapshot,
+    InstalledSnapshot,
 }
 
 /// How a state differs from the first one that was recorded after the same entry.
@@ -177,53 +47,64 @@ pub(crate) struct Difference {
     pub(crate) from: String,
     /// One line for each of the two states.
     pub(crate) values: String,
+    /// The reload since which one of them may have been wrong.
+    pub(crate) suspect: Option<Reload>,
 }
 
-/// Shows both states, without most of what is equal. It is empty if the listed values do not differ.
-fn difference(one: (&str, &State), other: (&str, &State)) -> String {
-    let (a, b) = (&one.1.values, &other.1.values);
-    if a == b {
-        return String::new();
+impl States {
+    /// Whether the state after some entry differs from that after another one.
+    pub(crate) fn has_changed(&self) -> bool {
+        let states = self.first.borrow();
+        let mut digests = states.values().map(|first| first.state.digest);
+        digests.next().is_some_and(|first| digests.any(|other| other != first))
     }
-    let same = |(a, b): &(&Value, &Value)| a == b;
-    let before = a.iter().zip(b).take_while(same).count();
-    let rest = a.len().min(b.len()) - before;
-    let after = a.iter().rev().zip(b.iter().rev()).take(rest).take_while(same).count();
-    let offset = match (a.get(before), b.get(before)) {
-        (Some(Value::Bytes(a)), Some(Value::Bytes(b))) if a.len().max(b.len()) > BYTES_SHOWN => {
-            Some(a.iter().zip(b).take_while(|(a, b)| a == b).count())
+
+    pub(crate) fn note(&self, reload: Reload) {
+        self.unconfirmed.borrow_mut().insert(reload.node, reload);
+    }
+
+    /// Compares the state of `node` after the entry at `index` with the first one there.
+    pub(crate) fn compare(&self, index: u64, node: NodeId, state: &State) -> Option<Difference> {
+        let (mut all, mut unconfirmed) = (self.first.borrow_mut(), self.unconfirmed.borrow_mut());
+        let own = unconfirmed.get(&node).copied();
+        let reached = || Reached { node, state: state.clone(), unconfirmed: own };
+        let first = all.entry(index).or_insert_with(reached);
+        if first.state.digest == state.digest {
+            // Two states that were loaded at the same entry may be wrong in the same way.
+            let both = [own, first.unconfirmed];
+            if own.map(|one| one.index) != first.unconfirmed.map(|one| one.index) {
+                first.unconfirmed = None;
+                unconfirmed.retain(|_, reload| !both.contains(&Some(*reload)));
+            }
+            return None;
         }
-        _ => None,
-    };
-    let mut text = offset
-        .map_or(String::new(), |at| format!("\n  They first differ at byte {at} of a value:"));
-    for (node, State { values, .. }) in [one, other] {
-        let from = before.saturating_sub(EQUAL_SHOWN);
-        let to = (values.len() - after + EQUAL_SHOWN).min(values.len()).min(from + VALUES_SHOWN);
-        let shown: Vec<_> = (from..to)
-            .map(|at| values[at].text(offset.filter(|_| at == before).unwrap_or(0)))
-            .collect();
-        let (start, end) =
-            (if from > 0 { "… " } else { "" }, if to < values.len() { " …" } else { "" });
-        write!(text, "\n  {node}: {start}{}{end}", shown.join(" "))
-            .expect("writing to a String cannot fail");
+        let (from, label) = match first.node == node {
+            true => ("its earlier state at the same index".to_owned(), format!("{node} before")),
+            false => (format!("that of {}", first.node), first.node.to_string()),
+        };
+        let values = difference((&label, &first.state), (&node.to_string(), state));
+        Some(Difference { from, values, suspect: own.or(first.unconfirmed) })
     }
-    text
+}
+
+impl fmt::Display for Reload {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Self { node, index, source } = self;
+        match source {
+            Source::Restart => write!(f, "{node} restarted at entry {index}"),
+            Source::RestartAtSnapshot => {
+                write!(f, "{node} restarted at entry {index}, where its snapshot ends")
+            }
+            Source::InstalledSnapshot => {
+                write!(f, "{node} installed a snapshot up to entry {index}")
+            }
+        }
+    }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn long_values_are_shown_where_they_first_differ() {
-        let state =
-            |middle: &[u8]| State::new(&[&[b'a'; 5_000], middle, &[b'z'; 5_000]].concat(), true);
-        let text = difference(("n1", &state(b"old")), ("n2", &state(b"\xfe")));
-        for part in ["first differ at byte 5000", "aaoldzz", "aa\\xfezz"] {
-            assert!(text.contains(part) && text.len() < 250, "{text}");
-        }
-    }
 
     #[test]
     fn a_difference_shows_both_states() {
@@ -240,5 +121,18 @@ mod tests {
         let own = states.compare(5, NodeId(1), &state(70)).expect("they differ");
         assert_eq!(own.from, "its earlier state at the same index");
         assert!(own.values.starts_with("\n  n1 before: "), "{own:?}");
+    }
+
+    #[test]
+    fn a_reload_is_suspect_until_an_independent_state_matches() {
+        let (states, [right, wrong]) = (States::default(), [1, 2].map(|n| State::new(&n, false)));
+        let [n1, n2, n3] = [1, 2, 3].map(NodeId);
+        let reload = |node| Reload { node, index: 4, source: Source::InstalledSnapshot };
+        let suspect = |index, node, state| states.compare(index, node, state).map(|it| it.suspect);
+        [n1, n2].into_iter().for_each(|node| states.note(reload(node)));
+        assert_eq!([suspect(5, n1, &wrong), suspect(5, n2, &wrong)], [None, None]);
+        assert_eq!(suspect(5, n3, &right), Some(Some(reload(n1))));
+        assert_eq!([suspect(6, n1, &right), suspect(6, n3, &right)], [None, None]);
+        assert_eq!([suspect(7, n3, &right), suspect(7, n1, &wrong)], [None, Some(None)]);
     }
 }

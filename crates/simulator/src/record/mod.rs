@@ -25,6 +25,8 @@ pub(crate) struct Record {
     pub(crate) has_reader: bool,
     /// The first problem that was found.
     pub(crate) problem: RefCell<Option<Problem>>,
+    /// Its backtrace, if it is the panic of a node.
+    pub(crate) backtrace: Cell<Option<String>>,
     /// The last event when it was found.
     found_at: Cell<u64>,
     /// The time that the run has reached.

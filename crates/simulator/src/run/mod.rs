@@ -140,12 +140,10 @@ impl Run {
         observer.check();
         let (properties, checks) = observer.check_counts();
         state.safety = SafetyView::new(properties, checks, self.record.violation().as_ref());
-        self.events.view(
-            &self.log,
-            self.options.seed.to_string(),
-            self.group.setup().version,
-            state,
-        )
+        let (seed, version) = (self.options.seed.to_string(), self.group.setup().version);
+        let mut view = self.events.view(&self.log, seed, version, state);
+        self.group.name_removals(&mut view);
+        view
     }
 }
 

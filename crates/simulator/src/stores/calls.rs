@@ -124,11 +124,20 @@ impl NodeStores {
             None => format!("{node} panicked"),
         };
         let hint = call.map(|call| files.hint_for_error(call.0, "it")).unwrap_or_default();
+        let is_first = self.observer.check().is_none();
         self.observer.report(id, format!("{who}: {panic}{hint}"));
+        if is_first {
+            self.observer.record.backtrace.set(panic.backtrace_text());
+        }
     }
 
     /// Reports that this call has broken a rule. The text follows the node's name.
     pub(crate) fn report(&self, rule: Rule, call: Call<'_>, problem: impl Display) {
+        self.report_as(rule.at(call.0), call, problem);
+    }
+
+    /// Like [`report`](Self::report), if `call` has only revealed the defect.
+    pub(super) fn report_as(&self, id: DefectId, call: Call<'_>, problem: impl Display) {
         let files = &self.host.files;
         let problem = problem.to_string();
         let space = if problem.starts_with("'s") { "" } else { " " };
@@ -138,8 +147,7 @@ impl NodeStores {
             false => files.hint_for_result(call.0, &call.to_string()),
         };
         let (sentence, lines) = problem.split_at(problem.find('\n').unwrap_or(problem.len()));
-        self.observer
-            .report(rule.at(call.0), format!("{}{space}{sentence}{hint}{lines}", self.node));
+        self.observer.report(id, format!("{}{space}{sentence}{hint}{lines}", self.node));
     }
 
     /// Runs code of the application that returns no error.

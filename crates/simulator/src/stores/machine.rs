@@ -1,12 +1,14 @@
 //! Checks the entries and snapshots that a node's state machine applies, builds and installs.
 
+use std::fmt::Display;
+
 use shardscope_runtime::event::{EntryKind, EventKind};
 use shardscope_runtime::id::ReplicaAddress;
 use shardscope_runtime::key::Epoch;
 use shardscope_runtime::probe::{Fact, LogPoint, RowFact, SnapshotFact};
 
 use super::{NodeStores, RANGE};
-use crate::observer::{Difference, State};
+use crate::observer::{Difference, Reload, Source, State};
 use crate::raft::{Applied, Entry, LogId, SnapshotEnd, entry_text, membership_text, next_index};
 use crate::rule::{Call, Rule};
 
@@ -45,31 +47,22 @@ impl NodeStores {
         before.iter().for_each(|entry| self.record_applied(entry, None));
         self.record_applied(last, state);
         let state = state.filter(|_| last.id.index > 0 && self.knows_state(last.id.index));
-        if let Some(Difference { from, values }) = self.difference(last.id.index, state) {
-            self.report(
-                Rule::StateDiffers,
-                Call::APPLY,
-                format_args!(
-                    "has a different state from {from}, after it has applied {last}{values}"
-                ),
-            );
-        }
+        self.compare(Call::APPLY, last.id.index, state, format_args!("it has applied {last}"));
     }
 
     /// The state machine has restarted with this state, and reports `applied` as its last entry.
-    pub(super) fn check_restarted_state(&self, applied: Option<LogId>, state: Option<&State>) {
-        let Some(last) = applied.filter(|last| last.index > 0 && self.knows_state(last.index))
-        else {
-            return;
-        };
-        if let Some(Difference { from, values }) = self.difference(last.index, state) {
-            self.report(
-                Rule::StateDiffers,
-                Call::OPEN,
-                format_args!(
-                    "has a different state from {from}, after a restart at entry {last}{values}"
-                ),
-            );
+    pub(super) fn check_restarted_state(
+        &self,
+        applied: Option<LogId>,
+        snapshot: Option<LogId>,
+        state: Option<&State>,
+    ) {
+        let is_at_snapshot = applied.is_some() && applied == snapshot;
+        let source = if is_at_snapshot { Source::RestartAtSnapshot } else { Source::Restart };
+        let index = applied.map_or(0, |last| last.index);
+        self.observer.states.note(Reload { node: self.node, index, source });
+        if let Some(last) = applied.filter(|_| index > 0 && self.knows_state(index)) {
+            self.compare(Call::OPEN, index, state, format_args!("a restart at entry {last}"));
         }
     }
 
@@ -90,8 +83,25 @@ impl NodeStores {
         });
     }
 
-    fn difference(&self, index: u64, state: Option<&State>) -> Option<Difference> {
-        self.observer.states.compare(index, self.node, state?)
+    /// Compares the state that `call` has left. A difference counts against the reload that may have caused it.
+    fn compare(&self, call: Call<'_>, index: u64, state: Option<&State>, after: impl Display) {
+        let difference = state.and_then(|own| self.observer.states.compare(index, self.node, own));
+        let Some(Difference { from, values, suspect }) = difference else { return };
+        let blamed = match suspect.map(|reload| reload.source) {
+            None => call,
+            Some(Source::Restart | Source::RestartAtSnapshot) => Call::OPEN,
+            Some(Source::InstalledSnapshot) => Call::INSTALL_SNAPSHOT,
+        };
+        let is_news = |reload: &Reload| {
+            (reload.node, reload.index) != (self.node, index)
+                || reload.source == Source::RestartAtSnapshot
+        };
+        let since = suspect
+            .filter(is_news)
+            .map(|reload| format!(". They may have differed since {reload}"));
+        let since = since.unwrap_or_default();
+        let text = format!("has a different state from {from}, after {after}{since}{values}");
+        self.report_as(Rule::StateDiffers.at(blamed.0), call, text);
     }
 
     /// `build_snapshot` has returned `built`, and `get_current_snapshot` then `current`. That may be a newer one.
@@ -156,11 +166,9 @@ impl NodeStores {
             digest,
         };
         self.observer.trace.record(installed);
-        if let Some(Difference { from, values }) = self.difference(index, state) {
-            self.report(Rule::StateDiffers, Call::INSTALL_SNAPSHOT, format_args!(
-                "has a different state from {from}, after `install_snapshot` with a snapshot up to entry {index}{values}"
-            ));
-        }
+        self.observer.states.note(Reload { node, index, source: Source::InstalledSnapshot });
+        let after = format_args!("`install_snapshot` with a snapshot up to entry {index}");
+        self.compare(Call::INSTALL_SNAPSHOT, index, state, after);
     }
 
     /// This call has stored a snapshot.

@@ -144,6 +144,7 @@ impl NodeStores {
 
     /// The node crashes.
     pub(crate) fn crash(&self) {
+        self.observer.has_crash.set(true);
         self.disk.crash();
         self.interrupt_calls();
         // A thread that stays blocked never drops its call.

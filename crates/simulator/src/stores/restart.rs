@@ -59,7 +59,7 @@ impl NodeStores {
         }
         self.check_id(Call::LOG_STATE, "the last purged entry", found.log.purged);
         self.check_applied(Call::APPLIED_STATE, &found.machine);
-        self.check_restarted_state(found.machine.last, state);
+        self.check_restarted_state(found.machine.last, found.snapshot_end(), state);
         self.log.borrow_mut().restart(&found.log);
         if found.log.purged.is_none() && found.log.entries.is_empty() {
             self.observer.forget_cluster(self.node);

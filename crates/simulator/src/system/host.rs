@@ -1,6 +1,7 @@
 //! The machine of a node. It outlives the node's processes.
 
 use std::any::Any;
+use std::backtrace::Backtrace;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::thread::{self, ThreadId};
@@ -17,6 +18,8 @@ pub(crate) struct Host {
     /// The first panic in any task or thread of its process.
     panic: Mutex<Option<(Panic, ThreadId)>>,
     has_panicked: AtomicBool,
+    /// Whether a report will show a panic. A backtrace takes a global lock, on which a forked run can hang.
+    pub(crate) takes_backtraces: AtomicBool,
     /// What a whole node needs to create Raft, on whichever thread it does that.
     starting: Mutex<Option<InRun<Box<dyn Any>>>>,
 }
@@ -25,8 +28,8 @@ impl Host {
     /// With `power_loss`, its crashes are power losses, and `rng` decides what they keep.
     pub(crate) fn new(power_loss: Option<PowerLoss>, rng: Rng) -> Arc<Self> {
         let files = Files::new(power_loss, rng);
-        let (panic, has_panicked, starting) = Default::default();
-        Arc::new(Self { files, panic, has_panicked, starting })
+        let (panic, has_panicked, takes_backtraces, starting) = Default::default();
+        Arc::new(Self { files, panic, has_panicked, takes_backtraces, starting })
     }
 
     pub(crate) fn replace_starting(&self, new: Option<Box<dyn Any>>) -> Option<Box<dyn Any>> {
@@ -39,8 +42,10 @@ impl Host {
         self.files.has_crashed() || self.has_panicked.load(Ordering::Relaxed)
     }
 
-    pub(super) fn panicked(&self, panic: Panic) {
+    pub(super) fn panicked(&self, mut panic: Panic) {
         if !self.is_stopping() {
+            panic.backtrace =
+                self.takes_backtraces.load(Ordering::Relaxed).then(Backtrace::capture);
             *self.panic() = Some((panic, thread::current().id()));
             self.has_panicked.store(true, Ordering::Relaxed);
         }

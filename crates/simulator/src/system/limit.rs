@@ -15,6 +15,8 @@ pub(crate) enum Limit {
     SecondRaft,
     /// RocksDB keeps its locks in a global variable, which only its destructor clears.
     HeldDatabase,
+    /// A timer or a socket has outlived the runtime of a crashed process.
+    EndedRuntime,
     Udp,
     /// Such as a Unix socket.
     OtherProtocol,
@@ -38,8 +40,11 @@ impl Limit {
         signs.iter().any(|sign| text.starts_with(sign)).then_some(Self::OneThread)
     }
 
-    /// The limit that has caused an error or a panic with this text.
+    /// The limit that has caused an error or a panic with this text. Each of these needs an earlier crash.
     pub(crate) fn of_error(text: &str) -> Option<Self> {
+        if text.contains("A Tokio 1.x context was found, but it is being shutdown") {
+            return Some(Self::EndedRuntime);
+        }
         // An application that opens its database twice gets the same error, and that is its own defect.
         let (_, details) = text.split_once("lock hold by current process")?;
         bypass(|| names_replaced_file(details)).then_some(Self::HeldDatabase)
@@ -74,6 +79,10 @@ impl fmt::Display for Limit {
             Self::HeldDatabase => f.write_str(
                 "cannot reopen RocksDB, which a thread or a global variable from before a crash still holds. A crash drops \
                  only the tasks of the node's runtime, and what its start has kept",
+            ),
+            Self::EndedRuntime => f.write_str(
+                "used a timer or a socket whose tokio runtime had shut down. A crash ends a node's runtime, but keeps global \
+                 variables, such as a static client or connection pool. So create that value in the node's start",
             ),
             Self::Udp => f.write_str("opened a UDP socket, but only TCP is simulated, and not UDP or QUIC"),
             Self::OtherProtocol => f.write_str(

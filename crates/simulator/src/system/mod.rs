@@ -51,8 +51,8 @@ pub(crate) use in_run::{InRun, in_run};
 pub(crate) use limit::Limit;
 pub(crate) use panics::{Panic, catch_panic};
 pub(crate) use platform::{
-    Processes, RunThread, SIMULATES_TOKIO, complete, current_node, in_call, is_on_worker, isolated,
-    refuse, run_program, with_real_names,
+    Processes, RunThread, SIMULATES_TOKIO, complete, current_node, in_block_on, in_call,
+    is_on_worker, isolated, refuse, run_program, with_real_names,
 };
 pub(crate) use terminal::say;
 pub(crate) use watchdog::STEP_MAX;

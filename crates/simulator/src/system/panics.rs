@@ -1,6 +1,7 @@
 //! Captures the panics of a run as values. Printing them would fill the terminal, because a failure is rerun many times
 //! to minimize its faults.
 
+use std::backtrace::{Backtrace, BacktraceStatus};
 use std::cell::{Cell, RefCell};
 use std::fmt;
 use std::panic::{AssertUnwindSafe, PanicHookInfo, catch_unwind, set_hook, take_hook};
@@ -14,11 +15,22 @@ thread_local! {
 }
 
 /// A panic.
-#[derive(Clone, Debug, Default)]
+#[derive(Debug, Default)]
 pub(crate) struct Panic {
     pub(crate) text: String,
     /// The file, the line and the column.
     pub(crate) location: String,
+    /// Only a node's panic has one, and only if a report will show it.
+    pub(crate) backtrace: Option<Backtrace>,
+}
+
+impl Panic {
+    /// `None` unless `RUST_BACKTRACE` asks for it.
+    pub(crate) fn backtrace_text(&self) -> Option<String> {
+        let is_captured = |one: &&Backtrace| one.status() == BacktraceStatus::Captured;
+        // The names come from the program's file.
+        self.backtrace.as_ref().filter(is_captured).map(|one| bypass(|| one.to_string()))
+    }
 }
 
 impl From<&PanicHookInfo<'_>> for Panic {
@@ -26,6 +38,7 @@ impl From<&PanicHookInfo<'_>> for Panic {
         Self {
             text: panic.payload_as_str().unwrap_or("without a text").to_owned(),
             location: panic.location().map(ToString::to_string).unwrap_or_default(),
+            backtrace: None,
         }
     }
 }

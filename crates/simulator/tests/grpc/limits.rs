@@ -1,10 +1,13 @@
 //! What is not simulated ends a check at once, and is no defect of the application.
 
+use std::future::poll_fn;
 use std::panic::{AssertUnwindSafe, catch_unwind};
-use std::sync::LazyLock;
+use std::sync::{LazyLock, Mutex, PoisonError};
+use std::task::Context;
 
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
-use tokio::runtime::Runtime;
+use tokio::runtime::{Builder, Runtime};
+use tokio::time::{Interval, interval};
 
 use crate::ADDRESSES;
 use crate::runs::{Kv, SECOND, assert_fails, nodes, spawn_node, whole};
@@ -72,4 +75,33 @@ fn a_static_runtime_is_a_limit() {
         Ok(SHARED.spawn(spawn_node(id, disk.clone())).await)
     });
     assert_limit(sharing, "such as a static runtime");
+}
+
+#[test]
+fn a_static_timer_that_outlives_its_node_is_a_limit() {
+    static SHARED: Mutex<Option<Interval>> = Mutex::new(None);
+    let tick = |task: &mut Context<'_>| {
+        let mut shared = SHARED.lock().unwrap_or_else(PoisonError::into_inner);
+        shared.get_or_insert_with(|| interval(SECOND / 10)).poll_tick(task)
+    };
+    let ticking = whole::<()>(async move |id, disk| {
+        let _raft = spawn_node(id, disk.clone()).await;
+        loop {
+            poll_fn(tick).await;
+        }
+    });
+    assert_limit(ticking.initialize(), "such as a static client");
+}
+
+/// The same panic is a defect if no crash can have caused it.
+#[test]
+fn a_timer_of_a_runtime_that_the_node_has_shut_down_is_no_limit() {
+    let late = whole(async |_, _| {
+        let own = Builder::new_current_thread().enable_time().build().expect("it can be built");
+        let sleep = (own.enter(), tokio::time::sleep(SECOND)).1;
+        own.shutdown_background();
+        sleep.await;
+        Ok(())
+    });
+    assert_fails(&late, &[], "but it is being shutdown");
 }

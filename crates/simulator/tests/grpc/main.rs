@@ -4,6 +4,9 @@
 #![cfg(all(target_os = "linux", feature = "openraft-0.10", not(feature = "single-threaded")))]
 
 mod bugs;
+mod causes;
+#[path = "../suite/film.rs"]
+mod film;
 mod framed;
 mod limits;
 mod network;

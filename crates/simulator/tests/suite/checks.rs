@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use openraft::{BasicNode, Config, SnapshotPolicy};
-use openraft_simulator::Simulation;
+use openraft_simulator::{Fault, Simulation};
 
 use crate::app::Add;
 use crate::app::in_files::{Files, counters_in_files};
@@ -83,7 +83,7 @@ fn a_check_fails_if_every_seed_ends_in_a_known_defect() {
     ] {
         assert!(report.contains(text) && !report.contains("Checked"), "{report}");
     }
-    assert!(known.repeat(1, &[(1_000, openraft_simulator::Fault::Crash(1))]).is_err());
+    assert!(known.repeat(1, &[(1_000, Fault::Crash(1))]).is_err());
 }
 
 #[test]
@@ -159,4 +159,26 @@ fn four_seeds_pass() {
 fn a_check_adds_seeds_for_missing_situations() {
     let printed = printed_by("checks::four_seeds_pass", &[]);
     assert!(printed.contains("5 seeds passed") && printed.contains("added 1 of them"), "{printed}");
+}
+
+#[test]
+fn a_snapshot_without_data_is_not_blamed_on_apply() {
+    let without_data = counters(Variant::SnapshotWithoutData).shorten_for(Duration::ZERO);
+    let report = report_of(|| without_data.check(20));
+    assert!(rows(&report).iter().all(|(id, ..)| !id.ends_with("/apply")), "{report}");
+    let faults = [(2_000, Fault::Crash(2)), (2_010, Fault::Restart(2))];
+    let failure = without_data.world("snapshot_every=100").repeat(1, &faults);
+    let problem = failure.expect_err("n2 has lost its counters").problem;
+    assert!(problem.contains("since n2 restarted at entry "), "{problem}");
+    assert!(problem.contains("where its snapshot ends"), "{problem}");
+}
+
+#[test]
+fn a_restart_is_not_blamed_once_its_state_has_matched() {
+    let faults = [(100, Fault::Crash(2)), (110, Fault::Restart(2))];
+    let is_late = || std::time::UNIX_EPOCH.elapsed().is_ok_and(|now| now.as_secs() % 100 >= 3);
+    let drifts = counters(Variant::Usual)
+        .same_state(async move |_: &Opened| is_late().then(rand::random::<u64>));
+    let problem = drifts.repeat(1, &faults).expect_err("the states differ after 3 s").problem;
+    assert!(problem.contains("after it has applied") && !problem.contains("since"), "{problem}");
 }

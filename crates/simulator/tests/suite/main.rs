@@ -14,6 +14,8 @@ mod app;
 mod blame;
 #[cfg(target_os = "linux")]
 mod checks;
+#[cfg(target_os = "linux")]
+mod film;
 #[cfg(all(target_os = "linux", feature = "alpha-25"))]
 mod own_network;
 #[cfg(target_os = "linux")]

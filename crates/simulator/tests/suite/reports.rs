@@ -5,9 +5,6 @@ use std::net::TcpStream;
 use std::process::{Command, Stdio};
 use std::time::Duration;
 
-use base64::Engine as _;
-use base64::prelude::BASE64_STANDARD;
-use flate2::read::GzDecoder;
 use openraft::BasicNode;
 use openraft_simulator::{Fault, StoreCall};
 use serde_json::Value;
@@ -16,6 +13,7 @@ use crate::app::in_files::{Files, counters_in_files};
 use crate::app::in_memory::{Variant, counters};
 use crate::app::version::{Opened, values};
 use crate::app::{Add, model};
+use crate::film::{build, film_of, list};
 use crate::{WRONG_SEEDS, printed_by, report_of};
 
 const TIMEOUT: Duration = Duration::from_secs(5);
@@ -52,35 +50,6 @@ fn a_node_that_joins_later_gets_a_snapshot_and_can_vote() {
 
 fn report(variant: Variant) -> String {
     report_of(|| counters(variant).fail_fast().shorten_for(Duration::MAX).check(WRONG_SEEDS))
-}
-
-/// The film in the page that a report links.
-fn film_of(report: &str) -> Value {
-    let (_, page) = report.split_once("file://").expect("the report has a link");
-    let page =
-        std::fs::read_to_string(page.lines().next().unwrap_or_default()).expect("the page exists");
-    assert!(page.len() < 3_000_000, "{} bytes", page.len());
-    let (_, block) = page.split_once("id=\"film\"").expect("the page has a film");
-    let packed = block.split(['>', '<']).nth(1).expect("the block ends");
-    let packed = BASE64_STANDARD.decode(packed).expect("it is encoded");
-    let parts: Value = serde_json::from_reader(GzDecoder::new(&*packed)).expect("it is JSON");
-    parts[0].clone()
-}
-
-fn list<'a>(film: &'a Value, name: &str) -> &'a [Value] {
-    film[name].as_array().expect("it is a list")
-}
-
-/// Expands a value of a view, including the values that it refers to.
-fn build(film: &Value, value: &Value) -> Value {
-    match value {
-        Value::Array(items) => items.iter().map(|item| build(film, item)).collect(),
-        Value::Object(fields) => match fields.get("$").and_then(Value::as_u64) {
-            Some(number) => build(film, &film["values"][number as usize]),
-            None => fields.iter().map(|(name, value)| (name.clone(), build(film, value))).collect(),
-        },
-        scalar => scalar.clone(),
-    }
 }
 
 #[test]
@@ -393,6 +362,22 @@ fn a_failure_is_printed_at_once() {
     let printed = printed_by("stores::a_forgotten_vote_is_found", &[]);
     assert!(printed.starts_with("stores::a_forgotten_vote_is_found: seed "), "{printed}");
     assert!(printed.contains("a leader that it has to reject."), "{printed}");
+}
+
+/// `a_panic_has_a_backtrace_on_request` reads what this prints.
+#[test]
+fn a_panic_is_reported() {
+    let failure = counters(Variant::PanicsInTask).repeat(1, &[]).expect_err("a task panics");
+    assert!(failure.problem.contains("panicked: out of counters"), "{failure}");
+}
+
+#[test]
+fn a_panic_has_a_backtrace_on_request() {
+    let has_frame = |value| {
+        let variables = [("RUST_BACKTRACE", value), ("RUST_TEST_NOCAPTURE", "1")];
+        printed_by("reports::a_panic_is_reported", &variables).contains("in_memory::InMemory")
+    };
+    assert_eq!(["0", "1"].map(has_frame), [false, true]);
 }
 
 #[test]

@@ -12,6 +12,7 @@ use futures::channel::oneshot;
 use futures::future::LocalBoxFuture;
 use shardscope_runtime::runtime::Owner;
 
+use super::generators;
 use super::scheduler::Simulated;
 use crate::system::{InRun, Limit, Panic};
 
@@ -60,6 +61,14 @@ pub(in crate::system) fn poll_in_node<T>(poll: impl FnOnce() -> Poll<T>) -> Poll
         own.scheduler.shared_runtime.borrow().clone().filter(|_| !own.context().has_crashed());
     runtime.map_or(Poll::Pending, |runtime| {
         runtime.enter(Owner { node: own.context().node, scope: 0 }, poll)
+    })
+}
+
+/// Calls `poll` as `#[tokio::main]` would, so that tokio refuses calls that block the thread.
+pub(crate) fn in_block_on<T>(poll: impl FnOnce() -> T) -> T {
+    tokio::runtime::Handle::current().block_on(async {
+        Simulated::even_if_bypassed().inspect(|own| generators::TOKIO.seed(own.context().draw()));
+        poll()
     })
 }
 

@@ -71,6 +71,10 @@ pub(super) fn poll_in_node<T>(poll: impl FnOnce() -> T) -> T {
     poll()
 }
 
+pub(crate) fn in_block_on<T>(poll: impl FnOnce() -> T) -> T {
+    poll()
+}
+
 pub(crate) async fn run_program<F: Future>(program: F) -> F::Output {
     program.await
 }

@@ -96,6 +96,8 @@ pub(crate) enum Variant {
 
     // Bugs of the state machine.
     SnapshotWithoutMembership,
+    /// A snapshot lacks the counters, which are only in memory. A node loads it when it opens its stores.
+    SnapshotWithoutData,
     MembershipInMemory,
     IgnoresMemberships,
     /// Of a joint configuration, only the newer half is stored.
@@ -169,7 +171,9 @@ impl Disk {
     pub(crate) fn open(&self, variant: Variant) -> (Opened, Opened) {
         // What is only in memory gets a separate disk that nothing reopens.
         let (machine, snapshots) = match variant {
-            Variant::MachineInMemory => (Self::default(), self.clone()),
+            Variant::MachineInMemory | Variant::SnapshotWithoutData => {
+                (Self::default(), self.clone())
+            }
             Variant::SnapshotInMemory => (Self::default(), Self::default()),
             _ => (self.clone(), self.clone()),
         };
@@ -184,9 +188,8 @@ impl Disk {
             files.purged = last;
         }
         // OpenRaft 0.10 does this itself.
-        if let Some(snapshot) =
-            snapshot.filter(|snapshot| snapshot.applied > applied && !cfg!(feature = "alpha-25"))
-        {
+        let loads = variant == Variant::SnapshotWithoutData || !cfg!(feature = "alpha-25");
+        if let Some(snapshot) = snapshot.filter(|snapshot| loads && snapshot.applied > applied) {
             machine.files().machine = snapshot;
         }
         while variant == Variant::LongLogLost && self.files().log.len() > 200 {
@@ -568,6 +571,9 @@ impl Backend for InMemory {
         let (mut snapshot, variant) = (self.counters(), self.variant);
         if variant == Variant::SnapshotWithoutMembership {
             snapshot.membership = Membership::default();
+        }
+        if variant == Variant::SnapshotWithoutData {
+            snapshot.values.clear();
         }
         if variant == Variant::SnapshotWithOtherNodes {
             change_membership(&mut snapshot, |_, nodes| {

@@ -103,9 +103,14 @@ pub(crate) trait Backend: Send + Sync {
     fn snapshot(&self) -> Option<Counters>;
 }
 
-/// The log store and the state machine.
-#[derive(Clone)]
+/// The log store and the state machine. It is not `Clone`, because the guide does not ask for that.
 pub(crate) struct Store(pub(crate) Arc<dyn Backend>);
+
+impl Store {
+    fn reopened(&self) -> Self {
+        Self(Arc::clone(&self.0))
+    }
+}
 
 fn owned(range: &impl std::ops::RangeBounds<u64>) -> Range {
     (range.start_bound().cloned(), range.end_bound().cloned())

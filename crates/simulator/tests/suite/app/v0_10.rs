@@ -31,7 +31,7 @@ pub(crate) type Bytes = Cursor<Vec<u8>>;
 pub(crate) type Opened = Store;
 
 pub(crate) fn split(store: Store) -> (Opened, Opened) {
-    (store.clone(), store)
+    (store.reopened(), store)
 }
 
 pub(crate) async fn values(machine: &Opened) -> BTreeMap<String, u64> {
@@ -99,7 +99,7 @@ impl RaftLogStorage<Types> for Store {
     }
 
     async fn get_log_reader(&mut self) -> Self {
-        self.clone()
+        self.reopened()
     }
 
     async fn read_committed(&mut self) -> Result<Option<LogId>> {
@@ -151,7 +151,7 @@ impl RaftStateMachine<Types> for Store {
     }
 
     async fn get_snapshot_builder(&mut self) -> Self {
-        self.clone()
+        self.reopened()
     }
 
     #[cfg(not(feature = "alpha-32"))]

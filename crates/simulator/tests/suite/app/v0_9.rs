@@ -72,7 +72,7 @@ macro_rules! log_methods {
         }
 
         async fn get_log_reader(&mut self) -> Self {
-            self.clone()
+            self.reopened()
         }
 
         async fn save_vote(&mut self, vote: &Vote) -> Stored<()> {
@@ -108,7 +108,7 @@ macro_rules! machine_methods {
         }
 
         async fn get_snapshot_builder(&mut self) -> Self {
-            self.clone()
+            self.reopened()
         }
 
         async fn begin_receiving_snapshot(&mut self) -> Stored<Bytes> {
@@ -135,7 +135,7 @@ std::cfg_select! {
         pub(crate) type Opened = Store;
 
         pub(crate) fn split(store: Store) -> (Opened, Opened) {
-            (store.clone(), store)
+            (store.reopened(), store)
         }
 
         pub(crate) async fn values(machine: &Opened) -> BTreeMap<String, u64> {
