@@ -210,14 +210,14 @@ mod tests {
         assert!(shards.iter().map(|shard| shard.data.len()).eq([2, 0, 1]));
         assert!(shards.iter().all(|shard| shard.data_digest == shard.summed_data_digest()));
 
-        let [mut writer, rival] = [(); 2].map(|()| Writer::create(&new).expect("the name is free"));
+        let mut writer = Writer::create(&new).expect("the name is free");
         writer.begin(&ranges).expect("it is writable");
         for (key, value) in shards.iter().flat_map(|shard| shard.data.iter()) {
             writer.add(key, value.value).expect("it is writable");
         }
         assert!(!new.exists());
         writer.finish().expect("it is writable");
-        assert!(matches!(rival.finish(), Err(FileError::Exists(_))));
+        assert!(matches!(Writer::create(&new), Err(FileError::Exists(_))));
         assert_eq!(fs::read(&new).expect("it exists"), sample());
         assert_eq!(fs::read_dir(folder.path()).expect("it exists").count(), 2);
     }

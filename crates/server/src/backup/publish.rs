@@ -1,7 +1,7 @@
 //! Makes a finished file durable, and gives it its name.
 //!
 //! Backups often go to network shares and FUSE mounts, which lack some of the calls that a local disk has. No error here
-//! deletes a file that is complete and flushed, unless another one has taken its name.
+//! deletes a file that is complete and flushed.
 
 use std::fs::{self, File};
 use std::io::{self, ErrorKind};
@@ -66,9 +66,6 @@ impl Mount {
         let renamed = File::create_new(path).map(drop).and_then(|()| {
             (self.rename)(file.path(), path).inspect_err(|_| drop(fs::remove_file(path)))
         });
-        if renamed.as_ref().is_err_and(|error| error.kind() == ErrorKind::AlreadyExists) {
-            return Err(FileError::Exists(path.to_owned()));
-        }
         let mut temporary = file.into_temp_path();
         temporary.disable_cleanup(true);
         renamed.map_err(|error| FileError::Unnamed(temporary.to_path_buf(), path.to_owned(), error))
@@ -151,8 +148,8 @@ mod tests {
     fn no_file_is_replaced_with_or_without_links() {
         for mount in [Mount::REAL, WITHOUT_LINKS] {
             let (result, files) = publish(&mount, Some("older"));
-            assert!(result.is_err_and(|text| text.contains("already exists")));
-            assert_eq!(files, only("older"));
+            assert!(result.is_err_and(|text| text.contains("is complete, but cannot be renamed")));
+            assert!(files.len() == 2 && files.contains(&only("older")[0]), "{files:?}");
         }
     }
 
