@@ -59,6 +59,8 @@ pub(crate) struct Setup {
     pub(crate) takes_snapshots: bool,
     /// Whether OpenRaft runs on tokio, and not on `RaftRuntime`.
     pub(crate) uses_tokio: bool,
+    /// Whether the start of a whole node is known to await.
+    pub(crate) is_start_async: bool,
     pub(crate) fails_on_openraft_defects: bool,
     pub(crate) fails_fast: bool,
     /// Patterns of the defects that do not fail a check.

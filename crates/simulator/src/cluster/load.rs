@@ -5,10 +5,11 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use shardscope_runtime::event::Role;
-use shardscope_runtime::id::ClientId;
+use shardscope_runtime::id::{ClientId, NodeId};
 use shardscope_runtime::runtime::{Owner, Time};
 use shardscope_runtime::traffic::Endpoint;
 
+use super::view::names_of;
 use super::{Group, Sockets};
 use crate::application::TestOption;
 use crate::fault::TimedFault;
@@ -131,15 +132,21 @@ impl Load {
     /// Whether all nodes that have joined are running, have applied the same entries, and have finished their
     /// snapshots.
     fn is_settled(&self) -> bool {
-        let joined = self.group.nodes().filter(|(_, state)| state.has_started());
-        let reached = |node| {
-            self.group.status(node).and_then(|status| Some((status.applied?, status.last_index)))
-        };
-        let reached: Vec<_> = joined.map(|(node, _)| reached(node)).collect();
         self.group.0.changes.get() == 0
             && !self.is_filling.get()
             && !self.is_building_snapshot()
-            && reached.iter().all(|one| one.is_some() && *one == reached[0])
+            && self.are_level_except(&[])
+    }
+
+    fn are_level_except(&self, left_out: &[NodeId]) -> bool {
+        let joined = self.group.nodes().filter(|(_, state)| state.has_started());
+        let counted =
+            joined.map(|(node, _)| node).filter(|node| !left_out.contains(&NodeId(*node)));
+        let reached = |node| {
+            self.group.status(node).and_then(|status| Some((status.applied?, status.last_index)))
+        };
+        let reached: Vec<_> = counted.map(reached).collect();
+        reached.iter().all(|one| one.is_some() && *one == reached[0])
     }
 
     fn is_building_snapshot(&self) -> bool {
@@ -202,13 +209,15 @@ impl Load {
             .then(|| (DefectId::of_removed_voter(), reason.to_owned()))
     }
 
-    /// The reason, if a node can never catch up. No fault removes a node: a demoted voter stays a learner.
+    /// The reason, if only removed nodes have not recovered. No fault removes a node: a demoted voter stays a learner.
     fn removal(&self) -> Option<(DefectId, String)> {
+        let removed = self.group.observer().removed_nodes();
+        let is_all = self.stopped.get() == self.client_count() && self.are_level_except(&removed);
         let reason = format!(
             "your application has removed {} from the membership, and only members get entries",
-            self.group.removed_nodes()?.0
+            names_of(&removed)
         );
-        Some((DefectId::of_removed_node(), reason))
+        (is_all && !removed.is_empty()).then(|| (DefectId::of_removed_node(), reason))
     }
 
     /// What an application with sockets has shown about why it does not recover.
@@ -234,6 +243,9 @@ impl Load {
         let state = self.group.node(node);
         match (state.stores.hanging_call(), self.group.status(node)) {
             (Some(call), _) => format!("n{node} waits for {call}"),
+            _ if self.group.observer().removed_nodes().contains(&NodeId(node)) => {
+                format!("n{node} was removed from the membership")
+            }
             (None, None) if state.is_up.get() => format!("n{node} is starting"),
             (None, None) => format!("n{node} is down"),
             (None, Some(status)) => {

@@ -102,6 +102,7 @@ impl Group {
         record: Rc<Record>,
     ) -> Self {
         let setup = application.setup();
+        let is_program_async = Cell::new(setup.is_start_async);
         let elections = application.elections(changes).unwrap_or_else(|error| panic!("{error}"));
         let runtime = Runtime::new(seed, WakeOrder::Fifo);
         let terms = Rc::new(Terms::new(setup.node_count()));
@@ -164,7 +165,7 @@ impl Group {
             sockets,
             call_faults,
             changes: Cell::default(),
-            is_program_async: Cell::default(),
+            is_program_async,
             own_writes: RefCell::default(),
         }));
         (1..=group.setup().member_count()).for_each(|node| group.start_node(node));

@@ -119,6 +119,10 @@ impl Group {
         raft.initialize(count).await;
     }
 
+    pub(crate) fn is_program_async(&self) -> bool {
+        self.0.is_program_async.get()
+    }
+
     fn spawn_program(&self, node: u16, call: Call<'static>, mut program: Program) {
         let group = self.clone();
         let run = Box::pin(async move {

@@ -29,6 +29,8 @@ pub(super) struct SocketLinks {
     /// The last connection that no socket has accepted: when, from whom, and to where.
     refused: Cell<Option<(Time, u16, SocketAddr)>>,
     unreachable: RefCell<Option<(u16, String)>>,
+    /// The last port that old connections have kept taken: when, and on which node.
+    lingering: Cell<Option<(Time, u16, u16)>>,
 }
 
 impl SocketLinks {
@@ -39,8 +41,8 @@ impl SocketLinks {
         calls: Rc<NetworkCalls>,
     ) -> Self {
         let reset_permille = Cell::new(world.number(Setting::ResetPermille).unwrap_or(0) as u16);
-        let (resets, refused, unreachable) = Default::default();
-        Self { observer, wire, calls, reset_permille, resets, refused, unreachable }
+        let (resets, refused, unreachable, lingering) = Default::default();
+        Self { observer, wire, calls, reset_permille, resets, refused, unreachable, lingering }
     }
 
     /// Sentences about addresses at which nothing answers, each preceded by a full stop.
@@ -56,7 +58,14 @@ impl SocketLinks {
                 name_of(*node)
             )
         });
-        refused.into_iter().chain(unreachable).collect()
+        let lingering = self.lingering.get().filter(|(time, ..)| now.since(*time) < RECENT);
+        let lingering = lingering.map(|(_, node, port)| {
+            format!(
+                ". Closed connections keep port {port} of {} taken for a minute, unless its listeners set `SO_REUSEADDR`",
+                name_of(node)
+            )
+        });
+        [lingering, refused, unreachable].into_iter().flatten().collect()
     }
 }
 
@@ -83,6 +92,14 @@ impl Underlay for SocketLinks {
             loss_permille: link.loss_permille.max(lossy.loss_permille),
             ..link
         })
+    }
+
+    fn on_connect(&self, from: u16, to: u16) {
+        self.calls.on_attempt(from, to);
+    }
+
+    fn on_port_lingering(&self, node: u16, port: u16) {
+        self.lingering.set(Some((self.observer.runtime.now(), node, port)));
     }
 
     fn on_sent(&self, from: u16, to: u16, bytes: usize) {

@@ -38,23 +38,15 @@ impl Group {
             .unwrap_or_default()
     }
 
-    /// The names of the nodes that were removed from the membership, and their number.
-    pub(super) fn removed_nodes(&self) -> Option<(String, usize)> {
-        let names = Vec::from_iter(self.observer().removed_nodes().iter().map(NodeId::to_string));
-        (!names.is_empty()).then(|| (list(&names, "and"), names.len()))
-    }
-
     /// Puts a removal before the headline, unless that is about an outage, or a script has written it.
     pub(crate) fn name_removals(&self, view: &mut View) {
-        let (Some((names, count)), Some((_, at))) = (self.removed_nodes(), newest_caption(view))
-        else {
-            return;
-        };
+        let removed = self.observer().removed_nodes();
+        let Some((_, at)) = newest_caption(view).filter(|_| !removed.is_empty()) else { return };
         let is_writable = view.shards.iter().all(|one| one.availability == Availability::Writable);
         let headline = &mut view.captions[at];
         if is_writable && headline.statement.take().is_some() {
-            let verb = if count == 1 { "was" } else { "were" };
-            let removal = format!("**{names}** {verb} removed from the membership.");
+            let verb = if removed.len() == 1 { "was" } else { "were" };
+            let removal = format!("**{}** {verb} removed from the membership.", names_of(&removed));
             headline.more = std::mem::replace(&mut headline.say, removal).replace("**", "");
         }
     }
@@ -197,6 +189,11 @@ impl Group {
             clients.collect()
         })
     }
+}
+
+/// Such as "n1 and n2".
+pub(super) fn names_of(nodes: &[NodeId]) -> String {
+    list(&Vec::from_iter(nodes.iter().map(NodeId::to_string)), "and")
 }
 
 fn log_view(Node { stores, .. }: &Node) -> LogView {

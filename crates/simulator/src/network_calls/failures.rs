@@ -68,10 +68,14 @@ impl Failures {
         }
     }
 
+    pub(super) fn is_spinning(&self) -> bool {
+        self.burst.0 >= SPIN.0
+    }
+
     pub(super) fn describe_if_futile(&self, now: Time, data_bytes: u64) -> Option<String> {
         let Waste { bytes, rejections, large_rejections, same_rejections, since } = self.waste;
         let has_lasted = since.is_some_and(|since| now.since(since) >= REJECTIONS.1);
-        let what = if self.burst.0 >= SPIN.0 {
+        let what = if self.is_spinning() {
             format!("failed {} times within {:?}, without a pause", SPIN.0, SPIN.1)
         } else if same_rejections >= SAME_REJECTIONS
             || large_rejections >= LARGE_REJECTIONS.0

@@ -27,6 +27,8 @@ use rates::Rates;
 const PATIENCE: Duration = Duration::from_secs(10);
 /// How many calls a report names.
 const NAMED_MAX: usize = 3;
+const OFFLINE: &str = ". Its client no longer uses the network: either it does not reconnect, or it is a global variable that \
+    has outlived a crash. The second is a limit of the simulator, so create the client in the node's start";
 
 /// The calls of one run.
 pub(crate) struct NetworkCalls {
@@ -39,6 +41,8 @@ pub(crate) struct NetworkCalls {
     failures: RefCell<BTreeMap<Channel, Failures>>,
     /// The channels whose failures have changed since they were last judged.
     changed: RefCell<BTreeSet<Channel>>,
+    /// When each node last tried to connect or to send to another one.
+    last_attempts: RefCell<BTreeMap<(u16, u16), Time>>,
     /// The bytes of all appends that each node has acknowledged. For node 0, the size of the test's requests, if known.
     written: RefCell<BTreeMap<u16, u64>>,
     /// The most bytes that a node has sent to another during a call that succeeded.
@@ -82,6 +86,7 @@ impl NetworkCalls {
             begun,
             failures,
             changed,
+            last_attempts: RefCell::default(),
             written,
             largest_bytes,
             rates,
@@ -110,6 +115,7 @@ impl NetworkCalls {
 
     /// A socket does not say which call its bytes belong to, so they count for all calls to that node.
     pub(crate) fn on_sent(&self, from: u16, to: u16, bytes: u64) {
+        self.on_attempt(from, to);
         let mut transfers = BTreeSet::new();
         for call in self.open.borrow_mut().values_mut().filter(|call| call.is_between(from, to)) {
             call.bytes += bytes;
@@ -119,6 +125,21 @@ impl NetworkCalls {
         }
         for channel in transfers {
             self.update_failures(channel, |failures| failures.waste.bytes += bytes);
+        }
+    }
+
+    /// A node has used the network to reach another one.
+    pub(crate) fn on_attempt(&self, from: u16, to: u16) {
+        self.last_attempts.borrow_mut().insert((from, to), self.runtime.now());
+    }
+
+    /// A hint, if failing calls have not used the network for this long, although they once did.
+    fn offline_hint(&self, channel: Channel, duration: Duration) -> &'static str {
+        let last = self.last_attempts.borrow().get(&(channel.from, channel.to)).copied();
+        if last.is_some_and(|last| self.runtime.now().since(last) > duration) {
+            OFFLINE
+        } else {
+            ""
         }
     }
 
@@ -163,7 +184,9 @@ impl NetworkCalls {
                 failures.waste = Waste::default();
             }
             let text = failures.describe_if_futile(self.runtime.now(), self.data_bytes())?;
-            Some((Rule::CallFails.at(channel.method), format!("{channel} {text}")))
+            let hint = failures.is_spinning().then(|| self.offline_hint(channel, Duration::ZERO));
+            let hint = hint.unwrap_or_default();
+            Some((Rule::CallFails.at(channel.method), format!("{channel} {text}{hint}")))
         })
     }
 
@@ -187,7 +210,8 @@ impl NetworkCalls {
         let (first, rule, _) = all.first()?;
         let texts =
             all.iter().take(NAMED_MAX).map(|(channel, _, text)| format!("{channel} {text}"));
-        Some((rule.at(first.method), texts.collect::<Vec<_>>().join(". ")))
+        let hint = if *rule == Rule::CallFails { self.offline_hint(*first, PATIENCE) } else { "" };
+        Some((rule.at(first.method), texts.collect::<Vec<_>>().join(". ") + hint))
     }
 
     /// The latency of a healthy link.

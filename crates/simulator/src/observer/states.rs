@@ -93,7 +93,10 @@ impl fmt::Display for Reload {
         match source {
             Source::Restart => write!(f, "{node} restarted at entry {index}"),
             Source::RestartAtSnapshot => {
-                write!(f, "{node} restarted at entry {index}, where its snapshot ends")
+                write!(
+                    f,
+                    "{node} restarted at entry {index}, where its snapshot ends, so check `build_snapshot` too"
+                )
             }
             Source::InstalledSnapshot => {
                 write!(f, "{node} installed a snapshot up to entry {index}")

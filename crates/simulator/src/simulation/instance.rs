@@ -88,6 +88,7 @@ impl<C: SimulatedTypes, D: 'static, L: RaftLogStorage<C>, S: RaftStateMachine<C>
             (TestOption::SizedRequests, self.sized_request.is_some()),
         ];
         Setup {
+            is_start_async: self.is_start_async,
             names: nodes.iter().map(|(id, _)| id.to_string()).collect(),
             addresses: addresses.collect(),
             bounds: Bounds {

@@ -57,6 +57,8 @@ pub struct Simulation<C: SimulatedTypes, D, L: 'static, S: RaftStateMachine<C>> 
     make_disk: MakeDisk<C::NodeId, D>,
     nodes: Nodes<C, D, L, S>,
     initializes: bool,
+    /// Whether the start of a whole node is known to await.
+    is_start_async: bool,
     request: MakeRequest<C::D>,
     /// With the maximum size.
     sized_request: Option<(u64, MakeSizedRequest<C::D>)>,
@@ -178,6 +180,7 @@ impl<C: SimulatedTypes, D: 'static, L: RaftLogStorage<C>, S: RaftStateMachine<C>
             make_disk,
             nodes,
             initializes: true,
+            is_start_async: false,
             request,
             large_state: None,
             date: DATE,

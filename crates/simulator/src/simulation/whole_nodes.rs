@@ -31,6 +31,8 @@ use crate::{adapter, folder};
 
 /// How long a check waits for the first node's configuration.
 const FIRST_START_MAX: Duration = Duration::from_secs(60);
+/// If no start has awaited this long after that, it is a synchronous `main`.
+const FIRST_AWAIT_MAX: Duration = Duration::from_secs(1);
 
 /// What a node's host holds until the node calls [`new_raft`].
 struct Starting<C: SimulatedTypes, S> {
@@ -87,24 +89,23 @@ impl<C: SimulatedTypes, D: 'static, L: RaftLogStorage<C>, S: RaftStateMachine<C>
         Self { initializes: true, ..self }
     }
 
-    /// Starts the nodes once, to learn their configuration. The faults of a seed depend on it. If no node gets that
-    /// far, the runs say why.
+    /// Starts the nodes once, to learn their configuration, and whether their start awaits. The faults of a seed depend on
+    /// the configuration. If no node gets that far, the runs say why.
     pub(super) fn with_own_config(self) -> Self {
-        let timing = self.own_timing(&self.world).or_else(|aborted| match aborted.reason {
+        let found = self.first_start(&self.world).or_else(|aborted| match aborted.reason {
             AbortReason::Limit(Limit::OneThread) if version::uses_tokio::<C>() => {
-                self.own_timing(&self.world.with_workers())
+                self.first_start(&self.world.with_workers())
             }
             _ => Err(aborted),
         });
-        match timing {
-            Ok(Some(timing)) => Self { config: Arc::new(timing.config()), ..self },
-            _ => self,
-        }
+        let (timing, is_start_async) = found.unwrap_or_default();
+        let config = timing.map_or_else(|| Arc::clone(&self.config), |own| Arc::new(own.config()));
+        Self { config, is_start_async, ..self }
     }
 
-    fn own_timing(&self, world: &World) -> Result<Option<Timing>, Aborted> {
+    fn first_start(&self, world: &World) -> Result<(Option<Timing>, bool), Aborted> {
         let plan = Plan { world: world.clone(), faults: Vec::new() };
-        let run = |report: &mut dyn FnMut(Option<Timing>)| {
+        let run = |report: &mut dyn FnMut((Option<Timing>, bool))| {
             let thread = Rc::new(RunThread::start(1, true));
             thread.call(|| {
                 let (application, options) =
@@ -115,7 +116,9 @@ impl<C: SimulatedTypes, D: 'static, L: RaftLogStorage<C>, S: RaftStateMachine<C>
                     Rc::clone(&TypedInstance::<C, D, L, S>::of(group).settings)
                 });
                 run.advance(Time::ZERO + FIRST_START_MAX, || settings.first_own.get().is_some());
-                report(settings.first_own.get().map(Timing::of));
+                let group = run.group.clone();
+                run.advance(group.runtime().now() + FIRST_AWAIT_MAX, || group.is_program_async());
+                report((settings.first_own.get().map(Timing::of), group.is_program_async()));
             });
         };
         isolated(1, run, folder::remove_all_of).result

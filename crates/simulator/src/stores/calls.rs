@@ -86,6 +86,7 @@ impl NodeStores {
     /// Marks the start of a whole node. Its file operations count as opening the stores until it creates Raft.
     pub(crate) fn begin_own_opening(&self) {
         let files = &self.host.files;
+        self.is_whole.set(true);
         files.begin_opening();
         if self.has_reader() {
             files.begin_call(Call::OPEN.0);
@@ -119,6 +120,7 @@ impl NodeStores {
         let id = DefectId::of_panic(&panic, call);
         let who = match call {
             _ if id.rule == Rule::RaftPanic => format!("OpenRaft panicked on {node}"),
+            Some(Call::OPEN) if self.is_whole.get() => format!("{node} panicked while it started"),
             Some(Call::OPEN) => format!("{node} cannot open its stores"),
             Some(call) => format!("{node} panicked in {call}"),
             None => format!("{node} panicked"),

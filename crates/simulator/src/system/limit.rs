@@ -2,7 +2,7 @@
 
 use std::{fmt, fs};
 
-use super::bypass;
+use super::{bypass, platform};
 
 /// Something that a node has done, and that is not simulated.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -43,7 +43,8 @@ impl Limit {
     /// The limit that has caused an error or a panic with this text. Each of these needs an earlier crash.
     pub(crate) fn of_error(text: &str) -> Option<Self> {
         if text.contains("A Tokio 1.x context was found, but it is being shutdown") {
-            return Some(Self::EndedRuntime);
+            // The application may have shut down a runtime of its own.
+            return (!platform::has_own_runtime()).then_some(Self::EndedRuntime);
         }
         // An application that opens its database twice gets the same error, and that is its own defect.
         let (_, details) = text.split_once("lock hold by current process")?;
@@ -81,7 +82,7 @@ impl fmt::Display for Limit {
                  only the tasks of the node's runtime, and what its start has kept",
             ),
             Self::EndedRuntime => f.write_str(
-                "used a timer or a socket whose tokio runtime had shut down. A crash ends a node's runtime, but keeps global \
+                "used a timer or a socket of a node that had crashed. A crash ends a node's runtime, but keeps global \
                  variables, such as a static client or connection pool. So create that value in the node's start",
             ),
             Self::Udp => f.write_str("opened a UDP socket, but only TCP is simulated, and not UDP or QUIC"),

@@ -39,6 +39,12 @@ pub(crate) trait Underlay {
     /// The current state of the link in this direction.
     fn get(&self, from: u16, to: u16) -> Link;
 
+    /// A node begins to open a connection.
+    fn on_connect(&self, _from: u16, _to: u16) {}
+
+    /// Only a connection of an earlier listener has kept a node from binding this port.
+    fn on_port_lingering(&self, _node: u16, _port: u16) {}
+
     /// A node has sent new bytes, on a connection that it has opened.
     fn on_sent(&self, _from: u16, _to: u16, _bytes: usize) {}
 
@@ -240,11 +246,14 @@ impl Tcp {
                 && (is_any || other.ip() == address.ip())
                 && !(options.shares_port && other_options.shares_port)
         };
-        let is_taken = state.listeners(socket.node).any(|(_, at, own)| overlaps(at, own))
-            || state.server_ends(socket.node, self.runtime.now()).any(|(at, own)| {
-                overlaps(at, own) && !(options.reuses_address && own.reuses_address)
-            });
-        if is_taken {
+        if state.listeners(socket.node).any(|(_, at, own)| overlaps(at, own)) {
+            return Err(Error::AddressInUse);
+        }
+        let lingers = |(at, own): (SocketAddr, Options)| {
+            overlaps(at, own) && !(options.reuses_address && own.reuses_address)
+        };
+        if state.server_ends(socket.node, self.runtime.now()).any(lingers) {
+            self.underlay.on_port_lingering(socket.node, address.port());
             return Err(Error::AddressInUse);
         }
         state.socket(id)?.kind = Kind::New { address, options };
@@ -291,6 +300,7 @@ impl Tcp {
             self.underlay.on_unreachable(from, &to.to_string());
             return Err(Error::Unreachable);
         };
+        self.underlay.on_connect(from, node);
         let source = SocketAddr::new(self.addresses.source(from, to.ip()), address.port());
         let route = Route { from: (from, with_port(id, source)), to: (node, to) };
         state.socket(id)?.kind =

@@ -1,16 +1,20 @@
 //! A report names the cause that the simulator knows.
 
 use std::collections::BTreeSet;
-use std::time::Duration;
+use std::time::{Duration, UNIX_EPOCH};
 
 use openraft::ChangeMembers;
 use openraft_simulator::Fault;
 use serde_json::Value;
+use tokio::net::{TcpSocket, TcpStream};
+use tokio::runtime::Builder;
 use tokio::sync::Mutex;
 
 use crate::film::{build, film_of, list};
-use crate::node::Raft;
+use crate::network::Network;
+use crate::node::{self, Raft};
 use crate::runs::{SECOND, assert_fails, spawn_node, whole};
+use crate::{Bug, kv};
 
 /// Removes each peer that has lagged in ten polls in a row, and never adds it again.
 async fn remove_lagging_peers(raft: Raft) {
@@ -72,4 +76,53 @@ fn an_async_start_must_not_block_its_thread() {
             assert_fails(&blocks.initialize().world(world), &[], "Cannot block the current thread");
         }
     }
+}
+
+#[test]
+fn an_async_start_must_not_run_a_runtime_of_its_own() {
+    let nested = whole(async |id, disk| {
+        let own = Builder::new_current_thread().enable_all().build().expect("it can be built");
+        own.block_on(async { tokio::time::sleep(SECOND / 100).await });
+        own.shutdown_background();
+        node::start(id, disk.clone(), Network::default()).await.map_err(|error| error.to_string())
+    });
+    let text = "n1 panicked while it started: Cannot start a runtime from within a runtime";
+    assert_fails(&nested.world("end_ms=100"), &[], text);
+}
+
+#[test]
+fn a_removal_does_not_hide_an_outage() {
+    let nodes = whole(async |id, disk| {
+        let is_late = UNIX_EPOCH.elapsed().is_ok_and(|now| now.as_secs() % 100 >= 2);
+        if is_late && id == 1 {
+            return Err("the certificate has expired".to_owned());
+        }
+        Ok(tokio::spawn(remove_lagging_peers(spawn_node(id, disk.clone()).await)))
+    });
+    let faults = [(500, Fault::Crash(3)), (2_100, Fault::Crash(1))];
+    let problem = nodes.initialize().world("end_ms=2500").repeat(1, &faults);
+    let problem = problem.expect_err("n2 is alone").problem;
+    assert!(problem.starts_with("n1 keeps exiting"), "{problem}");
+    assert!(problem.contains("n3 was removed from the membership"), "{problem}");
+}
+
+#[test]
+fn a_client_that_has_stopped_using_the_network_may_be_a_static_one() {
+    let stuck = kv(Network { bug: Some(Bug::NeverReconnects), keepalive: None });
+    let text = "or it is a global variable that has outlived a crash";
+    assert_fails(&stuck.world("end_ms=1000"), &[(500, Fault::Crash(3))], text);
+}
+
+#[test]
+fn a_port_in_time_wait_is_explained() {
+    let nodes = whole(async |id, disk| {
+        let socket = TcpSocket::new_v4().expect("there are descriptors");
+        socket.bind(([0; 4], 80).into()).map_err(|error| error.to_string())?;
+        let listener = socket.listen(1).expect("it is bound");
+        let client = TcpStream::connect("localhost:80").await.expect("it listens");
+        drop((listener.accept().await, client));
+        Ok((listener, spawn_node(id, disk.clone()).await))
+    });
+    let crash = [(500, Fault::Crash(2))];
+    assert_fails(&nodes.initialize().world("end_ms=1000"), &crash, "set `SO_REUSEADDR`");
 }

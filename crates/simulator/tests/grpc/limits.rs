@@ -5,6 +5,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::{LazyLock, Mutex, PoisonError};
 use std::task::Context;
 
+use openraft_simulator::Fault;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::runtime::{Builder, Runtime};
 use tokio::time::{Interval, interval};
@@ -93,15 +94,15 @@ fn a_static_timer_that_outlives_its_node_is_a_limit() {
     assert_limit(ticking.initialize(), "such as a static client");
 }
 
-/// The same panic is a defect if no crash can have caused it.
 #[test]
 fn a_timer_of_a_runtime_that_the_node_has_shut_down_is_no_limit() {
-    let late = whole(async |_, _| {
-        let own = Builder::new_current_thread().enable_time().build().expect("it can be built");
+    let late = whole::<()>(async |_, _| {
+        let own = Builder::new_current_thread().enable_all().build().expect("it can be built");
         let sleep = (own.enter(), tokio::time::sleep(SECOND)).1;
         own.shutdown_background();
+        tokio::time::sleep(SECOND / 2).await;
         sleep.await;
         Ok(())
     });
-    assert_fails(&late, &[], "but it is being shutdown");
+    assert_fails(&late, &[(100, Fault::Crash(2))], "but it is being shutdown");
 }

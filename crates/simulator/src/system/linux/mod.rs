@@ -40,7 +40,7 @@ pub(crate) use isolation::{in_call, isolated};
 pub(crate) use processes::Processes;
 pub(super) use real_files::wake_pollers;
 pub(crate) use run_thread::RunThread;
-pub(super) use workers::{RunId, note_panic, note_shared_state, poll_in_node};
+pub(super) use workers::{RunId, has_own_runtime, note_panic, note_shared_state, poll_in_node};
 pub(crate) use workers::{in_block_on, is_on_worker, run_program};
 
 pub(crate) const SIMULATES_TOKIO: bool = true;

@@ -144,7 +144,10 @@ impl Processes {
                 builder
             }
         };
+        let has_runtime = &self.own.scheduler.has_own_runtime;
+        let before = has_runtime.get();
         let tokio = self.enter_context(context, || builder.enable_io().enable_time().build());
+        has_runtime.set(before);
         let tokio = tokio.expect("the system has file descriptors for a tokio runtime");
         let process = Rc::new(Process {
             context,

@@ -37,6 +37,8 @@ pub(super) struct Scheduler {
     /// Whether a run without simulated sockets has opened a real one.
     pub(super) has_real_sockets: Cell<bool>,
     pub(super) real_files: RealFiles,
+    /// Whether the application has created a tokio runtime with I/O.
+    pub(super) has_own_runtime: Cell<bool>,
     /// The run's runtime, if nodes have worker threads, which use it too.
     pub(super) shared_runtime: RefCell<Option<Runtime>>,
     /// The first limit that a node has reached.
@@ -106,6 +108,7 @@ impl Simulated {
             descriptors: RefCell::default(),
             has_real_sockets: Cell::default(),
             real_files: RealFiles::default(),
+            has_own_runtime: Cell::default(),
             shared_runtime: RefCell::default(),
             limit: Cell::default(),
             program_since_ns: Cell::default(),

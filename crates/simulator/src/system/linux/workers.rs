@@ -41,6 +41,10 @@ pub(crate) fn is_on_worker() -> bool {
     Simulated::even_if_bypassed().is_some_and(|own| !own.is_main())
 }
 
+pub(in crate::system) fn has_own_runtime() -> bool {
+    Simulated::even_if_bypassed().is_some_and(|own| own.scheduler.has_own_runtime.get())
+}
+
 /// The calling thread uses the simulator's own state.
 pub(in crate::system) fn note_shared_state() {
     without_workers().filter(|own| !own.is_main()).inspect(|own| own.refuse(Limit::OneThread));

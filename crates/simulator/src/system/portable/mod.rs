@@ -63,6 +63,10 @@ pub(crate) fn is_on_worker() -> bool {
     false
 }
 
+pub(super) fn has_own_runtime() -> bool {
+    true
+}
+
 pub(super) fn note_shared_state() {}
 
 pub(super) fn note_panic(_: &Panic) {}

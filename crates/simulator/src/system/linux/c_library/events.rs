@@ -31,6 +31,11 @@ replace! {
         wait(timeout_ms, look).unwrap_or_else(|| original(poll, events, most, timeout_ms))
     }
 
+    fn epoll_create1(flags: c_int) -> c_int, with original {
+        Simulated::with(|own| own.scheduler.has_own_runtime.set(true));
+        original(flags)
+    }
+
     fn epoll_ctl(poll: c_int, operation: c_int, file: c_int, event: *mut epoll_event) -> c_int, with original {
         let watched = descriptors::with(|all, _| {
             let id = all.socket(file)?;
