@@ -90,7 +90,7 @@ impl Sockets {
         let (now, exits) = (self.links.observer.runtime.now(), self.exits.borrow());
         let exit = exits.iter().find(|(_, (time, ..))| now.since(*time) < RECENT);
         let exit = exit.map(|(node, (_, id, reason))| {
-            (id.clone(), format!("n{node} keeps exiting, because {reason}"))
+            (id.clone(), format!("n{node} keeps exiting, because {}", reason.trim_end_matches('.')))
         });
         exit.or_else(|| self.calls.stuck())
     }
