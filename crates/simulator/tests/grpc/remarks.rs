@@ -30,7 +30,8 @@ fn odd_applications_pass() {
     framed(None).check(1);
     let eager = || Config { backoff: Some("1ms 1ms 1ms".into()), ..Config::default() };
     for config in [eager, Config::default] {
-        nodes(async move |id| Ok((id, config()))).initialize().check(8);
+        // Under load, a live peer gets nearly as many calls as a dead one.
+        nodes(async move |id| Ok((id, config()))).initialize().world("clients=0").check(24);
     }
 }
 
