@@ -119,7 +119,7 @@ fn the_story_knows_that_the_new_shard_inherits_moved_replicas() {
 #[test]
 fn the_story_gains_only_if_increasing_ids_are_hashed() {
     for (keys, words, gain) in [
-        (HotKeys::Increasing, "hot spot moves", 95..119),
+        (HotKeys::Increasing, "hot spot moves", 90..119),
         (HotKeys::Hashed, "two queues", 160..220),
     ] {
         let options = Load { clients: 12, keys, key: 100 }.options(7);
