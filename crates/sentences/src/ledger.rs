@@ -20,7 +20,7 @@ pub(crate) struct Ledger {
     held: BTreeSet<Traffic>,
     /// Role, term and id of each replica.
     roles: BTreeMap<(NodeId, ShardId), (Role, u64, ReplicaId)>,
-    /// When a replica of each shard last stopped applying entries.
+    /// When a replica of each shard last stopped applying entries, or became its leader in that state.
     stuck_apply: BTreeMap<ShardId, Time>,
     /// The replicas that apply no entries.
     held_apply: BTreeSet<(NodeId, ShardId)>,
@@ -173,6 +173,9 @@ impl Ledger {
             }
             EventKind::RoleChanged { node, shard, role, term, replica } => {
                 self.roles.insert((node, shard), (role, term, replica));
+                if role == Role::Leader && self.held_apply.contains(&(node, shard)) {
+                    self.stuck_apply.insert(shard, event.time);
+                }
             }
             // A node can also destroy a replica that it never had, and keep its older one.
             EventKind::SteppedDown { node, shard, replica }
