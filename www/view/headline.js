@@ -5,8 +5,11 @@
 /** The caption that the page opens with, and the last one of the four phases. */
 /** @type {[Topic, Topic]} */
 export const [FIRST_VIEW, ENDING] = ['hot', 'won-back'];
-/** Once less of its election timeout is left, a follower is timing out. Regular heartbeats keep it above that. */
-export const TIMING_OUT_PERMILLE = 800;
+/**
+ * Once less of its election timeout is left, a follower is timing out. Regular heartbeats keep it above that. Two missed
+ * ones, after which the narrator names the follower, bring even the longest timeout below it.
+ */
+export const TIMING_OUT_PERMILLE = 840;
 
 /**
  * The captions whose events have happened. Each describes its own moment, and the last one is the headline.
