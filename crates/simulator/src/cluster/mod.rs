@@ -59,8 +59,8 @@ struct Inner {
     call_faults: Rc<CallFaults>,
     /// Number of membership changes in progress that are part of a run's faults.
     changes: Cell<u32>,
-    /// Whether the start or the server of any node has had to wait. If not, it may be a synchronous `main`, with a
-    /// `block_on` of its own.
+    /// Whether the start or the server of any node has had to wait. If not, it may be a synchronous `main` that
+    /// calls `block_on` itself.
     is_program_async: Cell<bool>,
     /// The requests that the application's own clients are sending, oldest first.
     own_writes: RefCell<Vec<(Time, Request)>>,

@@ -162,7 +162,7 @@ impl Group {
             return;
         }
         let (stores, files) = (&state.stores, &state.stores.host.files);
-        stores.report_panic();
+        stores.report_panic(self.setup().has(TestOption::WholeNodes));
         if self.nodes().all(|(_, other)| !other.is_up.get()) {
             self.0.call_faults.reach(Situation::Blackout);
         }

@@ -86,7 +86,6 @@ impl NodeStores {
     /// Marks the start of a whole node. Its file operations count as opening the stores until it creates Raft.
     pub(crate) fn begin_own_opening(&self) {
         let files = &self.host.files;
-        self.is_whole.set(true);
         files.begin_opening();
         if self.has_reader() {
             files.begin_call(Call::OPEN.0);
@@ -113,14 +112,14 @@ impl NodeStores {
     }
 
     /// Reports the panic that ends the node's process, if there is one. A store may panic if a file operation fails.
-    pub(crate) fn report_panic(&self) {
+    pub(crate) fn report_panic(&self, is_whole_node: bool) {
         let (files, node) = (&self.host.files, self.node);
         let call = self.panicked_call.take().or(files.is_opening().then_some(Call::OPEN));
         let Some(panic) = self.host.take_panic().filter(|_| !files.has_failed()) else { return };
         let id = DefectId::of_panic(&panic, call);
         let who = match call {
             _ if id.rule == Rule::RaftPanic => format!("OpenRaft panicked on {node}"),
-            Some(Call::OPEN) if self.is_whole.get() => format!("{node} panicked while it started"),
+            Some(Call::OPEN) if is_whole_node => format!("{node} panicked while it started"),
             Some(Call::OPEN) => format!("{node} cannot open its stores"),
             Some(call) => format!("{node} panicked in {call}"),
             None => format!("{node} panicked"),

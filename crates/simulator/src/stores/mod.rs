@@ -57,8 +57,6 @@ pub(crate) struct NodeStores {
     own_faults: NodeFaults,
     /// The calls in progress, with their start times, oldest first.
     open_calls: RefCell<Vec<(Call<'static>, Time)>>,
-    /// Whether the application starts the node itself.
-    is_whole: Cell<bool>,
     /// The call from which the node's panic has unwound.
     panicked_call: Cell<Option<Call<'static>>>,
     /// Whether the node has restarted, and its stores have not been checked yet.
@@ -102,7 +100,6 @@ impl NodeStores {
             committed: Cell::default(),
             committed_max: Cell::default(),
             own_faults: NodeFaults::default(),
-            is_whole: Cell::default(),
             panicked_call: Cell::default(),
             is_restarting: Cell::default(),
             waiting: RefCell::default(),

@@ -43,7 +43,7 @@ impl Limit {
     /// The limit that has caused an error or a panic with this text. Each of these needs an earlier crash.
     pub(crate) fn of_error(text: &str) -> Option<Self> {
         if text.contains("A Tokio 1.x context was found, but it is being shutdown") {
-            // The application may have shut down a runtime of its own.
+            // If the application creates runtimes, it may have shut this one down itself.
             return (!platform::has_own_runtime()).then_some(Self::EndedRuntime);
         }
         // An application that opens its database twice gets the same error, and that is its own defect.
