@@ -12,7 +12,7 @@ use crate::runtime::Time;
 /// measurements.
 const ALONE_PERCENT: u32 = 53;
 /// The same for the leader of five.
-const FIVE_PERCENT: u32 = 130;
+const FIVE_PERCENT: u32 = 122;
 
 /// What a write costs the leader of so many replicas, in percent of another operation. Other numbers than 1, 3 and 5
 /// lie on the lines through those.
