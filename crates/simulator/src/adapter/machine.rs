@@ -151,7 +151,7 @@ impl<C: SimulatedTypes, S: RaftStateMachine<C>> SimulatedMachine<C, S> {
         let (stores, names) = (&self.node.stores, &self.node.names);
         let snapshot = names.snapshot(meta);
         stores.disk.flush().await;
-        stores.give(snapshot.last);
+        stores.give_snapshot(snapshot.last);
         let begun = stores.begin(StoreCall::InstallSnapshot);
         self.call(Call::INSTALL_SNAPSHOT, async |machine| {
             machine.install_snapshot(meta, data).await

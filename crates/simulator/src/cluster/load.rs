@@ -213,9 +213,12 @@ impl Load {
     fn removal(&self) -> Option<(DefectId, String)> {
         let removed = self.group.observer().removed_nodes();
         let is_all = self.stopped.get() == self.client_count() && self.are_level_except(&removed);
+        // It may be the reason for the removal.
+        let obstacle = self.obstacle().map(|(_, reason)| format!(". Also, {reason}"));
         let reason = format!(
-            "your application has removed {} from the membership, and only members get entries",
-            names_of(&removed)
+            "your application has removed {} from the membership, and only members get entries{}",
+            names_of(&removed),
+            obstacle.unwrap_or_default()
         );
         (is_all && !removed.is_empty()).then(|| (DefectId::of_removed_node(), reason))
     }

@@ -1,10 +1,12 @@
 //! Puts the links of a run and their faults below its simulated TCP.
 
 use std::cell::{Cell, RefCell};
+use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::rc::Rc;
 use std::time::Duration;
 
+use shardscope_engine::statements::list;
 use shardscope_runtime::event::EventKind;
 use shardscope_runtime::id::NodeId;
 use shardscope_runtime::runtime::Time;
@@ -29,8 +31,8 @@ pub(super) struct SocketLinks {
     /// The last connection that no socket has accepted: when, from whom, and to where.
     refused: Cell<Option<(Time, u16, SocketAddr)>>,
     unreachable: RefCell<Option<(u16, String)>>,
-    /// The last port that old connections have kept taken: when, and on which node.
-    lingering: Cell<Option<(Time, u16, u16)>>,
+    /// For each node, the last port that old connections have kept taken, and when.
+    lingering: RefCell<BTreeMap<u16, (u16, Time)>>,
 }
 
 impl SocketLinks {
@@ -58,11 +60,14 @@ impl SocketLinks {
                 name_of(*node)
             )
         });
-        let lingering = self.lingering.get().filter(|(time, ..)| now.since(*time) < RECENT);
-        let lingering = lingering.map(|(_, node, port)| {
+        let lingering = self.lingering.borrow();
+        let recent = lingering.iter().filter(|(_, (_, time))| now.since(*time) < RECENT);
+        let ports = recent.map(|(node, (port, _))| format!("port {port} of {}", name_of(*node)));
+        let ports = Vec::from_iter(ports);
+        let lingering = (!ports.is_empty()).then(|| {
             format!(
-                ". Closed connections keep port {port} of {} taken for a minute, unless its listeners set `SO_REUSEADDR`",
-                name_of(node)
+                ". Closed connections keep {} taken for a minute, unless the listeners set `SO_REUSEADDR`",
+                list(&ports, "and")
             )
         });
         [lingering, refused, unreachable].into_iter().flatten().collect()
@@ -99,7 +104,7 @@ impl Underlay for SocketLinks {
     }
 
     fn on_port_lingering(&self, node: u16, port: u16) {
-        self.lingering.set(Some((self.observer.runtime.now(), node, port)));
+        self.lingering.borrow_mut().insert(node, (port, self.observer.runtime.now()));
     }
 
     fn on_sent(&self, from: u16, to: u16, bytes: usize) {

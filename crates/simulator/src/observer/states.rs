@@ -37,6 +37,8 @@ pub(crate) enum Source {
     Restart,
     /// Such a state has probably come from the snapshot.
     RestartAtSnapshot,
+    /// The node had begun to install a snapshot, and no comparison has confirmed the result.
+    RestartAfterInstallation,
     InstalledSnapshot,
 }
 
@@ -59,8 +61,17 @@ impl States {
         digests.next().is_some_and(|first| digests.any(|other| other != first))
     }
 
-    pub(crate) fn note(&self, reload: Reload) {
-        self.unconfirmed.borrow_mut().insert(reload.node, reload);
+    /// An installation replaces the whole state, but a restart keeps what an installation has written.
+    pub(crate) fn note(&self, mut reload: Reload) {
+        use Source::{InstalledSnapshot, RestartAfterInstallation};
+        let mut unconfirmed = self.unconfirmed.borrow_mut();
+        let earlier = unconfirmed.get(&reload.node).map(|earlier| earlier.source);
+        if reload.source != InstalledSnapshot
+            && matches!(earlier, Some(InstalledSnapshot | RestartAfterInstallation))
+        {
+            reload.source = RestartAfterInstallation;
+        }
+        unconfirmed.insert(reload.node, reload);
     }
 
     /// Compares the state of `node` after the entry at `index` with the first one there.
@@ -98,6 +109,11 @@ impl fmt::Display for Reload {
                     "{node} restarted at entry {index}, where its snapshot ends, so check `build_snapshot` too"
                 )
             }
+            Source::RestartAfterInstallation => write!(
+                f,
+                "{node} began to install a snapshot and then restarted at entry {index}, so check `install_snapshot` and \
+                 `build_snapshot` too"
+            ),
             Source::InstalledSnapshot => {
                 write!(f, "{node} installed a snapshot up to entry {index}")
             }

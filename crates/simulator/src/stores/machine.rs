@@ -24,6 +24,13 @@ impl NodeStores {
         self.given.set(self.given.get().max(last.map_or(0, |last| last.index)));
     }
 
+    /// The state machine is about to install a snapshot up to this entry. A crash may interrupt that.
+    pub(crate) fn give_snapshot(&self, last: Option<LogId>) {
+        self.give(last);
+        let (index, source) = (last.map_or(0, |last| last.index), Source::InstalledSnapshot);
+        self.observer.states.note(Reload { node: self.node, index, source });
+    }
+
     /// Whether the node's state after this entry is known. After a crash, parts of later entries may be in it already.
     pub(crate) fn knows_state(&self, index: u64) -> bool {
         index >= self.unsure_until.get()
@@ -89,12 +96,15 @@ impl NodeStores {
         let Some(Difference { from, values, suspect }) = difference else { return };
         let blamed = match suspect.map(|reload| reload.source) {
             None => call,
-            Some(Source::Restart | Source::RestartAtSnapshot) => Call::OPEN,
             Some(Source::InstalledSnapshot) => Call::INSTALL_SNAPSHOT,
+            Some(_) => Call::OPEN,
         };
         let is_news = |reload: &Reload| {
             (reload.node, reload.index) != (self.node, index)
-                || reload.source == Source::RestartAtSnapshot
+                || matches!(
+                    reload.source,
+                    Source::RestartAtSnapshot | Source::RestartAfterInstallation
+                )
         };
         let since = suspect
             .filter(is_news)
@@ -166,7 +176,6 @@ impl NodeStores {
             digest,
         };
         self.observer.trace.record(installed);
-        self.observer.states.note(Reload { node, index, source: Source::InstalledSnapshot });
         let after = format_args!("`install_snapshot` with a snapshot up to entry {index}");
         self.compare(Call::INSTALL_SNAPSHOT, index, state, after);
     }

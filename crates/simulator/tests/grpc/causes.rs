@@ -90,20 +90,32 @@ fn an_async_start_must_not_run_a_runtime_of_its_own() {
     assert_fails(&nested.world("end_ms=100"), &[], text);
 }
 
-#[test]
-fn a_removal_does_not_hide_an_outage() {
-    let nodes = whole(async |id, disk| {
+/// The report of a run in which n3 is removed, and in which this node cannot start after 2 s.
+fn report_with_expired(expired: u64) -> String {
+    let nodes = whole(async move |id, disk| {
         let is_late = UNIX_EPOCH.elapsed().is_ok_and(|now| now.as_secs() % 100 >= 2);
-        if is_late && id == 1 {
+        if is_late && id == expired {
             return Err("the certificate has expired".to_owned());
         }
         Ok(tokio::spawn(remove_lagging_peers(spawn_node(id, disk.clone()).await)))
     });
     let faults = [(500, Fault::Crash(3)), (2_100, Fault::Crash(1))];
-    let problem = nodes.initialize().world("end_ms=2500").repeat(1, &faults);
-    let problem = problem.expect_err("n2 is alone").problem;
+    let result = nodes.initialize().world("end_ms=2500").repeat(1, &faults);
+    result.expect_err("a node stays down").problem
+}
+
+#[test]
+fn a_removal_does_not_hide_an_outage() {
+    let problem = report_with_expired(1);
     assert!(problem.starts_with("n1 keeps exiting"), "{problem}");
     assert!(problem.contains("n3 was removed from the membership"), "{problem}");
+}
+
+#[test]
+fn a_removal_does_not_hide_why_the_node_has_lagged() {
+    let problem = report_with_expired(3);
+    assert!(problem.starts_with("your application has removed n3"), "{problem}");
+    assert!(problem.contains("n3 keeps exiting"), "{problem}");
 }
 
 #[test]
@@ -123,6 +135,7 @@ fn a_port_in_time_wait_is_explained() {
         drop((listener.accept().await, client));
         Ok((listener, spawn_node(id, disk.clone()).await))
     });
-    let crash = [(500, Fault::Crash(2))];
-    assert_fails(&nodes.initialize().world("end_ms=1000"), &crash, "set `SO_REUSEADDR`");
+    let crashes = [(500, Fault::Crash(2)), (600, Fault::Crash(3))];
+    let text = "keep port 80 of n2 and port 80 of n3 taken for a minute, unless the listeners set `SO_REUSEADDR`";
+    assert_fails(&nodes.initialize().world("end_ms=1000"), &crashes, text);
 }

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use openraft::{BasicNode, Config, SnapshotPolicy};
-use openraft_simulator::{Fault, Simulation};
+use openraft_simulator::{Fault, Simulation, StoreCall};
 
 use crate::app::Add;
 use crate::app::in_files::{Files, counters_in_files};
@@ -171,6 +171,21 @@ fn a_snapshot_without_data_is_not_blamed_on_apply() {
     let problem = failure.expect_err("n2 has lost its counters").problem;
     assert!(problem.contains("since n2 restarted at entry "), "{problem}");
     assert!(problem.contains("where its snapshot ends"), "{problem}");
+}
+
+/// The crash comes at the end of the call, before the installed state is compared.
+#[test]
+fn a_restart_does_not_hide_the_installation_before_it() {
+    let crash = Fault::CrashIn(StoreCall::InstallSnapshot, 40);
+    let faults = [(500, Fault::Crash(3)), (2_000, crash), (2_000, Fault::Restart(3))];
+    let stale = counters(Variant::InstallsOnlyMetadata)
+        .world("snapshot_every=40 kept_entries=0 compare_on_restart=on");
+    let problem = stale.repeat(1, &faults).expect_err("n3 has its old counters").problem;
+    assert!(
+        problem.contains("since n3 began to install a snapshot and then restarted"),
+        "{problem}"
+    );
+    assert!(problem.contains("so check `install_snapshot`"), "{problem}");
 }
 
 #[test]

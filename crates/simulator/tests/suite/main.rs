@@ -20,6 +20,8 @@ mod film;
 mod own_network;
 #[cfg(target_os = "linux")]
 mod printed;
+#[cfg(all(target_os = "linux", not(any(feature = "alpha-25", feature = "storage-v2"))))]
+mod recipe_0_9;
 #[cfg(target_os = "linux")]
 mod reports;
 #[cfg(target_os = "linux")]

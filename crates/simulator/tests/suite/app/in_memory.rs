@@ -98,6 +98,8 @@ pub(crate) enum Variant {
     SnapshotWithoutMembership,
     /// A snapshot lacks the counters, which are only in memory. A node loads it when it opens its stores.
     SnapshotWithoutData,
+    /// It keeps its old counters when it installs a snapshot.
+    InstallsOnlyMetadata,
     MembershipInMemory,
     IgnoresMemberships,
     /// Of a joint configuration, only the newer half is stored.
@@ -169,6 +171,10 @@ impl Disk {
     }
 
     pub(crate) fn open(&self, variant: Variant) -> (Opened, Opened) {
+        split(self.store(variant))
+    }
+
+    pub(crate) fn store(&self, variant: Variant) -> Store {
         // What is only in memory gets a separate disk that nothing reopens.
         let (machine, snapshots) = match variant {
             Variant::MachineInMemory | Variant::SnapshotWithoutData => {
@@ -210,7 +216,7 @@ impl Disk {
             && self.files().log.len() > 20;
         let memory = Memory { vote: self.files().vote, has_no_end, ..Memory::default() };
         let memory = Arc::new(Mutex::new(memory));
-        split(Store(Arc::new(InMemory { variant, log: self.clone(), machine, snapshots, memory })))
+        Store(Arc::new(InMemory { variant, log: self.clone(), machine, snapshots, memory }))
     }
 
     fn counters_applied(&self) -> Option<LogId> {
@@ -608,8 +614,11 @@ impl Backend for InMemory {
         })
     }
 
-    fn install_snapshot(&self, snapshot: Counters) -> Call<'_, ()> {
+    fn install_snapshot(&self, mut snapshot: Counters) -> Call<'_, ()> {
         let saved = Some(snapshot.clone());
+        if self.variant == Variant::InstallsOnlyMetadata {
+            snapshot.values = self.machine.counters();
+        }
         Box::pin(async move {
             self.snapshots.change(self.variant, move |files| files.snapshot = saved).await;
             self.machine.change(self.variant, move |files| files.machine = snapshot).await;
