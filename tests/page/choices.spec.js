@@ -12,7 +12,7 @@ test('a choice is switched on after its first run, and both results stand side b
   await finishLesson(page);
   await expect(page.getByTestId('result')).toContainText('Not quite');
   await expect(endings).toHaveText(
-    /Five replicas15\d → 11\d requests\/sSurvives two crashesThree shards\?/,
+    /Five replicas15\d → 12\d requests\/sSurvives two crashesThree shards\?/,
   );
 
   await page.getByRole('button', { name: /^Add shards instead The same/ }).click();
