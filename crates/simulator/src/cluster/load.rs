@@ -213,7 +213,7 @@ impl Load {
     fn removal(&self) -> Option<(DefectId, String)> {
         let removed = self.group.observer().removed_nodes();
         let is_all = self.stopped.get() == self.client_count() && self.are_level_except(&removed);
-        // It may be the reason for the removal.
+        // An obstacle may be why the application removed the node.
         let obstacle = self.obstacle().map(|(_, reason)| format!(". Also, {reason}"));
         let reason = format!(
             "your application has removed {} from the membership, and only members get entries{}",
