@@ -61,6 +61,7 @@ export function wirePlayback(store, session, dialogs, address) {
   buttonById('step-forward').addEventListener('click', () => session.step(1));
   buttonById('step-back').addEventListener('click', () => session.step(-1));
   buttonById('reset').addEventListener('click', () => session.restart());
+  buttonById('undo').addEventListener('click', () => session.undo());
   const cursor = /** @type {HTMLInputElement} */ (byId('cursor'));
   // The browser's own steps are too small, and stop at the edges of the visible timeline. Here, an arrow key moves by 1
   // % of the visible span, and Home and End go to the ends of the run.

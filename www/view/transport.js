@@ -12,6 +12,7 @@ export class Transport {
     this.reset = buttonById('reset');
     this.back = buttonById('step-back');
     this.forward = buttonById('step-forward');
+    this.undo = buttonById('undo');
     this.share = buttonById('share');
     this.speed = byId('playback');
     this.time = byId('time');
@@ -31,6 +32,7 @@ export class Transport {
     setReason(this.back, view.steps > 0 ? '' : 'The run starts here', 'Step back (←)');
     setReason(this.forward, '', 'Step forward (→)');
     setReason(this.reset, '', 'Start again with the same seed');
+    setReason(this.undo, '', 'Undo the last command (Ctrl+Z)');
     setReason(this.share, '', 'Copy a link to this run, at this moment');
     setText(
       this.speed,
