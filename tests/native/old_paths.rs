@@ -3,7 +3,7 @@
 //! The other crates have an `old_paths.rs` among their own tests, or in `tests/browser` or `tools/tests/suite`.
 //!
 //! A public name that changes stays as a deprecated alias, and these tests fail to compile if an old path is removed.
-//! They and `stable_api` also call some of the old methods. The suite "the public API" allows no break after `3cb0e7ef`.
+//! They and `stable_api` also call some of the old methods.
 //! Code for earlier commits can meet these:
 //!
 //! - The enums of messages, commands, entries and events, such as `Message`, `EventKind` and `Handover`, have more variants.

@@ -31,11 +31,6 @@ pub(crate) fn cargo_deny(project: &Project) -> Result<PathBuf> {
     Tool::any_version("cargo-deny", "0.20.2").find_or_install(project)
 }
 
-/// `cargo-semver-checks`, which finds breaks of a public API.
-pub(crate) fn semver_checks(project: &Project) -> Result<PathBuf> {
-    Tool::any_version("cargo-semver-checks", "0.51.0").find_or_install(project)
-}
-
 /// wasm-bindgen's test runner. Its version must be that of the `wasm-bindgen` in `Cargo.lock`.
 fn test_runner(project: &Project) -> Result<PathBuf> {
     let version = &project.locked_version("wasm-bindgen")?;

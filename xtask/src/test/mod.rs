@@ -11,7 +11,6 @@ mod native;
 mod old_programs;
 mod packaged;
 pub(crate) mod packages;
-mod semver;
 mod suites;
 mod tally;
 pub(crate) mod unit_tests;

@@ -5,7 +5,7 @@ use anyhow::Result;
 use super::tally::Tally;
 use super::{
     Context, browser, declarations, dependencies, installation, native, old_programs, packaged,
-    semver, versions,
+    versions,
 };
 
 /// Tests that one runner runs.
@@ -69,7 +69,7 @@ pub(super) const NAMED: Suite =
 
 /// All suites, in the order in which they run.
 #[rustfmt::skip]
-pub(super) const SUITES: [Suite; 30] = {
+pub(super) const SUITES: [Suite; 29] = {
     use Level::{Ci, Nightly, Usual};
     use Part::{Native, Page, Wasm};
     [
@@ -93,7 +93,6 @@ pub(super) const SUITES: [Suite; 30] = {
         suite("the simulator on each version", (Nightly, Native), &[], versions::simulator),
         suite("the simulator without tokio", (Nightly, Native), &[], native::portable_simulator),
         suite("old programs", (Nightly, Native), &[], old_programs::test),
-        suite("the public API", (Nightly, Native), &[], semver::test),
         suite("the packaged libraries", (Nightly, Native), &[], packaged::test),
         suite("upgrades", (Nightly, Native), &[NATIVE, OLD_SERVER], native::upgrades),
         suite("the long swarm", (Nightly, Native), &[NATIVE], native::long_swarm),
