@@ -42,20 +42,21 @@ import { SequenceDiagram } from './view/sequence.js';
  * @param {Store} store
  * @param {Session} session
  * @param {Address} address
+ * @param {import('./controls/history.js').BrowserHistory} history
  * @param {CaptionSteps} captions
  * @param {import('./view/scene.js').Scene} scene
  */
-export function createDetails(store, session, address, captions, scene) {
+export function createDetails(store, session, address, history, captions, scene) {
   fillLegend();
   fillGlossary();
   wireHints();
   const explanation = new Explanation(store, session, captions);
-  const course = isLive() || isOwnApplication() ? null : new Course(store, session, address);
+  const course = isLive() || isOwnApplication() ? null : new Course(store, history);
   /** These follow the headline, so they are drawn in every frame. */
   const story = [
     new Exhibit(explanation, session),
     explanation,
-    new LessonLine(store, session, address, course),
+    new LessonLine(store, session, address, history, course),
     new Prediction(store, session, captions),
     new Handles(store, session, scene),
     new Goal(session),
@@ -85,8 +86,8 @@ export function createDetails(store, session, address, captions, scene) {
   wireScriptActions(store, session);
   const dialogs = {
     course,
-    gallery: createGallery(store, session, address, course),
-    share: createShareSheet(store, address),
+    gallery: createGallery(store, session, history, course),
+    share: createShareSheet(store, session, address),
     files: wireFiles(store, session, isOwnApplication() ? null : wireAssertions(session)),
   };
   return { story, parts, dialogs };

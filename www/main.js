@@ -6,12 +6,13 @@ import { CutHandle } from './controls/cut-handle.js';
 import { Dialogs } from './controls/dialogs.js';
 import { wireDock } from './controls/dock.js';
 import { Dragging } from './controls/dragging.js';
+import { BrowserHistory } from './controls/history.js';
 import { wireKeyboard, wireRoving } from './controls/keyboard.js';
 import { wireLecture } from './controls/lecture.js';
 import { readAddress } from './controls/links.js';
+import { Next } from './controls/next.js';
 import { wirePlayback } from './controls/playback.js';
 import { limitRequests } from './controls/policy.js';
-import { Reload } from './controls/reload.js';
 import { wireScript } from './controls/script.js';
 import { wireTheme } from './controls/theme.js';
 import { Tools } from './controls/tools.js';
@@ -129,10 +130,10 @@ function firstSeed() {
  * @param {Store} store
  * @param {Session} session
  * @param {Address} addressBar
- * @param {Reload | null} reload
+ * @param {BrowserHistory} entries
  */
-async function startRun(store, session, addressBar, reload) {
-  if (await orShowProblem(store, () => reload?.restore())) return;
+async function startRun(store, session, addressBar, entries) {
+  if (await orShowProblem(store, () => entries.restore())) return;
   await orShowProblem(store, () => addressBar.open(new URL(location.href)));
   if (!store.state.view)
     await orShowProblem(store, () =>
@@ -148,15 +149,16 @@ async function startRun(store, session, addressBar, reload) {
  * @param {import('./engine/client.js').Caller} client
  * @param {Address} addressBar
  * @param {Dialogs} dialogs
- * @param {Reload | null} reload
+ * @param {BrowserHistory} entries
  */
-async function load(store, session, client, addressBar, dialogs, reload) {
+async function load(store, session, client, addressBar, dialogs, entries) {
   const versions = await orShowProblem(store, () => client.call('load', engineSource()));
   if (!versions) return;
-  store.set({ versions, commands: await client.call('commands') });
+  const units = isOwnApplication() || hasFilm() ? [] : await client.call('course');
+  store.set({ versions, units, commands: await client.call('commands') });
   // Load the dialogs while the worker prepares the run.
   dialogs.load();
-  await orShowProblem(store, () => startRun(store, session, addressBar, reload));
+  await orShowProblem(store, () => startRun(store, session, addressBar, entries));
   const notice = describeUnknownParameters();
   if (notice) store.set({ notice });
 }
@@ -205,7 +207,7 @@ async function main() {
   const session = new Session(store, client);
   const addressBar = new Address(store, session);
   // An embedded page always starts where its parent page says, so it restores nothing.
-  const reload = live || embedded || still || hasFilm() ? null : new Reload(store, session);
+  const entries = new BrowserHistory(store, session, addressBar, !embedded && !still);
   const captions = new CaptionSteps(store, session);
   // People who test their application want to see its log.
   const startsOpen = isOwnApplication() && matchMedia('(min-width: 1000px)').matches;
@@ -231,12 +233,13 @@ async function main() {
   if (!live && !hasFilm()) read.push(wireScript(session));
   // A user's application has no URL that others could open.
   if (!live && !isOwnApplication()) read.push(addressBar);
-  if (reload) read.push(reload);
   const lecture = embedded ? null : wireLecture(store);
   if (lecture) drawn.unshift(lecture);
   const loop = new Loop(store, session, client, drawn, read);
-  const dialogs = new Dialogs(store, session, addressBar, captions, scene, loop);
-  wirePlayback(store, session, dialogs, addressBar);
+  const dialogs = new Dialogs(store, session, addressBar, entries, captions, scene, loop);
+  const next = new Next(store, session, captions, entries, dialogs);
+  const undo = () => entries.undo();
+  wirePlayback(store, session, next, undo);
   const leave = () => {
     const explanation = /** @type {HTMLDialogElement} */ (byId('explain-dialog'));
     if (explanation.open) return explanation.close();
@@ -244,19 +247,17 @@ async function main() {
     if (store.state.view) store.set(selectionFor(store.state.view, 'none:0'));
     return undefined;
   };
-  wireKeyboard(session, { captions, tools, dock, dialogs, lecture, leave });
+  wireKeyboard(session, { captions, next, undo, tools, dock, dialogs, lecture, leave });
   // An embedded page follows its parent page's theme, not the stored one.
   wireTheme(address.get('theme') ?? (embedded ? 'auto' : null));
   if (embedded) {
     const { createFrameParts } = await import('./controls/frame.js');
-    read.push(
-      ...createFrameParts(store, session, captions, addressBar, address.get('embed') ?? ''),
-    );
+    read.push(...createFrameParts(store, session, next, addressBar, address.get('embed') ?? ''));
   }
   Object.assign(globalThis, { shardscopeFrameStats: () => loop.statistics() });
 
   if (client instanceof LiveClient) await orShowProblem(store, () => session.start(''));
-  else await load(store, session, client, addressBar, dialogs, reload);
+  else await load(store, session, client, addressBar, dialogs, entries);
   performance.mark('ready');
   await dialogs.load();
   // A hidden tab gets no animation frames, but the page must be drawn before it reports that it

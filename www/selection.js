@@ -5,7 +5,7 @@ import { nodeName } from './format.js';
 /** @import { Selection, State, View } from './types.d.ts' */
 
 /**
- * The selection with a name such as `replica:7`, `link:1-4` or `place:2-5`. Selecting a shard or a replica also shows its log.
+ * The selection with a name such as `replica:7`, `link:1-4`, `place:2-5`, or `shard:1-30` with one of its keys. Selecting a shard or a replica also shows its log.
  * @param {View} view
  * @param {string} pick
  * @returns {Partial<State>}
@@ -20,7 +20,7 @@ export function selectionFor(view, pick) {
   if (kind === 'link') return { selection: { kind, id: node, node: id } };
   if (kind === 'shard') {
     const shard = view.shards.find((s) => s.id === id);
-    const key = shard ? shard.first + Math.floor((shard.last - shard.first + 1) / 2) : 0;
+    const key = node || (shard ? shard.first + Math.floor((shard.last - shard.first + 1) / 2) : 0);
     return { selection: { kind, id, node: shard?.leader ?? 0, key }, logShard: id };
   }
   if (kind === 'place') {
@@ -32,6 +32,17 @@ export function selectionFor(view, pick) {
   const replica = kind === 'replica' ? view.replicas.find((r) => r.id === id) : undefined;
   if (!replica) return { selection: { kind, id, node: 0 } };
   return { selection: { kind, id, node: replica.node }, logShard: replica.shard };
+}
+
+/**
+ * The name from which `selectionFor` makes this selection; `null` for none.
+ * @param {Selection} selection
+ */
+export function pickOf({ kind, id, node, key }) {
+  if (kind === 'none') return null;
+  if (kind === 'link') return `link:${node}-${id}`;
+  if (kind === 'shard') return `shard:${id}-${key ?? 0}`;
+  return kind === 'place' ? `place:${id}-${node}` : `${kind}:${id}`;
 }
 
 /**

@@ -5,16 +5,16 @@
 import { hasShownEffect } from './effect.js';
 import { FIGURES_NS } from './engine/stops.js';
 import { clock, sentenceOf } from './format.js';
+import { savedRunOf, stateFor } from './saved-run.js';
 import { selectionFor } from './selection.js';
 import { NEWEST_CAPTION } from './state.js';
-import { failureKindOf, runTest } from './verdict.js';
 import { ownCutOf } from './view/cut.js';
 import { headlineOf } from './view/headline.js';
 import { continuationOf } from './view/next-action.js';
 
 /** @import { Caller } from './engine/client.js' */
 /** @import { Store } from './state.js' */
-/** @import { Answer, Call, Calls, Command, Load, PlaybackEnd, SeekTarget, Report, State } from './types.d.ts' */
+/** @import { Answer, Call, Calls, Command, Load, Mark, Opening, PlaybackEnd, Report, SavedRun, State } from './types.d.ts' */
 
 /**
  * What ends playback. The worker knows all but `effect`: the effect of all commands since that time has been shown.
@@ -51,6 +51,13 @@ const ON_MESSAGES = ['delay_message', 'duplicate_message', 'release_message'];
 /** @type {Command['type'][]} */
 const AT_ONCE = ['crash', 'separate', 'isolate', 'pause'];
 
+/** The page chooses the moment at which the run opens. */
+/** @type {Opening} */
+const FIRST_VIEW = { at: null };
+
+/** @param {Mark} mark */
+const endsRest = ({ name, rank }) => rank > 0 || name === 'phase_started';
+
 export class Session {
   /**
    * @param {Store} store
@@ -82,16 +89,19 @@ export class Session {
     this.isCancelled = false;
     /** How many requests to open another run are pending. */
     this.openings = 0;
+    /** Gets the run that another one has just replaced. */
+    /** @type {(left: SavedRun | null) => void} */
+    this.onReplaced = () => {};
   }
 
   /**
    * @param {string} seed
    * @param {number} [shards] the number of shards at the start
-   * @param {SeekTarget | null} [at] the moment to show; the page chooses it if it is left out
+   * @param {Opening} [opening]
    */
-  start(seed, shards = 0, at = null) {
-    const startOptions = { scenario: '', shards, script: '' };
-    return this.#replaceRun({ startOptions, waits: !at }, 'start', seed, null, shards || null, at);
+  start(seed, shards = 0, opening = FIRST_VIEW) {
+    const how = { startOptions: { scenario: '', shards, script: '' }, waits: !opening.at, opening };
+    return this.#replaceRun(how, 'start', seed, null, shards || null, opening);
   }
 
   /** @param {Load} load */
@@ -101,58 +111,91 @@ export class Session {
 
   /** Starts the same run again: same seed, same options, same scenario. */
   restart() {
-    return this.#replaceRun({ waits: true }, 'restart');
+    // The run keeps the options of its script, which no address has without that script.
+    const { startOptions: last } = this.store.state;
+    return this.#replaceRun({ startOptions: last?.script ? null : last, waits: true }, 'restart');
   }
 
   /**
    * Starts a scenario, and plays it.
    * @param {string} name
-   * @param {{ seed?: string, at?: SeekTarget | null }} [options] the seed, by default that of this run; the moment to show instead of playing
+   * @param {{ seed?: string, opening?: Opening }} [options] the seed, by default that of this run; where to open it instead of playing
    */
-  startScenario(name, { seed = this.store.state.view?.seed ?? '7', at = null } = {}) {
+  startScenario(name, { seed = this.store.state.view?.seed ?? '7', opening = FIRST_VIEW } = {}) {
     const startOptions = { scenario: name, shards: 0, script: '' };
-    return this.#orShowProblem(
-      this.#replaceRun({ startOptions, plays: !at, waits: !at }, 'start', seed, name, null, at),
-    );
+    const how = { startOptions, plays: !opening.at, waits: !opening.at, opening };
+    return this.#orShowProblem(this.#replaceRun(how, 'start', seed, name, null, opening));
   }
 
   /**
    * Starts a run that follows a script, and plays it.
    * @param {string} text
    * @param {string} script what the address says about it: see `startOptions`
-   * @param {SeekTarget | null} [at] the moment to show instead
+   * @param {{ seed?: string, shards?: number, opening?: Opening }} [options] as in `startScenario`
    * @throws {Error} with line and reason if the script has a mistake; the run then does not change
    */
-  startScript(text, script, at = null) {
+  startScript(text, script, options = {}) {
     const { view, startOptions } = this.store.state;
-    const { shards = 0 } = startOptions ?? {};
-    const how = { startOptions: { scenario: '', shards, script }, plays: !at };
-    return this.#replaceRun(how, 'startScript', view?.seed ?? '7', shards || null, text, at);
+    const { seed = view?.seed ?? '7', shards = startOptions?.shards ?? 0 } = options;
+    const { opening = FIRST_VIEW } = options;
+    const how = { startOptions: { scenario: '', shards, script }, plays: !opening.at, opening };
+    return this.#replaceRun(how, 'startScript', seed, shards || null, text, opening);
+  }
+
+  /** Pauses, and returns where the reader is. */
+  save() {
+    return this.#inTurn(async () => {
+      const { store } = this;
+      const { isWaiting } = store.state;
+      if (!savedRunOf(store.state)) return null;
+      await this.#pause();
+      // The text of a run is not renewed while only time passes.
+      store.receive(await this.client.call('pause'));
+      return savedRunOf({ ...store.state, isWaiting });
+    });
   }
 
   /**
-   * Opens a run that the engine has saved.
-   * @param {string} saved
-   * @param {number} steps the step to show, if it is later
-   * @param {State['startOptions']} startOptions
+   * The text of a link or a file.
+   * @param {SavedRun | null} run
+   * @throws {Error} if the source of the run has no such text
    */
-  reopen(saved, steps, startOptions) {
-    return this.#replaceRun({ startOptions }, 'reopen', saved, steps);
+  sharedText(run) {
+    if (!run) throw new Error('This run cannot be saved.');
+    return this.query('sharedText', run.text, run.bookmark);
+  }
+
+  /**
+   * Returns to where the reader was.
+   * @param {SavedRun} run
+   * @throws {Error} as `openRecording`
+   */
+  async reopen({ text, bookmark, startOptions, isWaiting }) {
+    /** @type {Opening} */
+    const opening = { ...bookmark, at: { to: 'moment', at: bookmark.at } };
+    await this.openRecording(text, opening, { startOptions, waits: isWaiting });
   }
 
   /**
    * Runs a script.
    * @param {string} text
    * @param {boolean} fromStart whether to restart the run first
+   * @returns {Promise<string | null>} otherwise the script that leads to the moment at which this one began
    * @throws {Error} with line and reason if the script has a mistake; the run then does not change
    */
   async runScript(text, fromStart) {
-    if (fromStart) await this.#replaceRun({ plays: true }, 'runScript', text, true);
-    else
-      await this.#inTurn(async () => {
-        this.store.receive(await this.client.call('runScript', text, false));
-        await this.#play(ENDLESS);
-      });
+    if (fromStart) {
+      await this.#replaceRun({ plays: true }, 'runScript', text, true);
+      return null;
+    }
+    return this.#inTurn(async () => {
+      await this.#leaveTest();
+      await this.#pause();
+      const prelude = await this.client.call('scriptToHere');
+      this.store.receive(await this.client.call('runScript', text, false));
+      await this.#play(ENDLESS);
+      return prelude;
+    });
   }
 
   /** @param {boolean} on whether the view contains the logs */
@@ -182,14 +225,15 @@ export class Session {
   }
 
   /**
-   * Opens a recording at its end or at another moment.
+   * Opens a saved, a shared or a recorded run.
    * @param {string} recording
-   * @param {SeekTarget | null} [at]
+   * @param {Opening | null} [opening] by default its bookmark, or else its end
+   * @param {{ startOptions?: State['startOptions'], waits?: boolean }} [how]
    * @returns {Promise<boolean>} whether the run is the recorded one, to its end
    * @throws {Error} with the reason if it cannot be opened; the run then does not change
    */
-  async openRecording(recording, at = null) {
-    const { divergedNs } = await this.#replaceRun({}, 'openRecording', recording, at);
+  async openRecording(recording, opening = null, how = {}) {
+    const { divergedNs } = await this.#replaceRun(how, 'openRecording', recording, opening);
     if (divergedNs === null) return true;
     const { runId } = this.store.state;
     const { build } = JSON.parse(await this.client.call('recording'));
@@ -204,7 +248,9 @@ export class Session {
 
   /** Returns to the moment before the user's last command, on a new branch without it. */
   undo() {
-    return this.#whilePaused('undo');
+    return this.store.state.bookmark?.reader.isInTest
+      ? this.leaveTest()
+      : this.#whilePaused('undo');
   }
 
   /**
@@ -467,21 +513,25 @@ export class Session {
   testChallenge() {
     return this.#inThisRun(async () => {
       await this.#pause();
-      await this.#orShowProblem(runTest(this.store, this.query));
+      const { view } = this.store.state;
+      if (view) this.store.set({ problem: '', ...selectionFor(view, 'none:0') });
+      // A test that has failed to run leaves the page with its last progress.
+      if (!(await this.#show(this.client.call('testChallenge'))))
+        await this.#show(this.client.call('report'));
     });
   }
 
-  /** Leaves the branch on which a test has crashed a node, and deletes it. */
+  /** Returns from the crash that a test has shown to the reader's own cluster. */
   leaveTest() {
     return this.#inThisRun(() => this.#leaveTest());
   }
 
+  /** @returns {Promise<boolean>} whether the run was on a test's branch */
   async #leaveTest() {
-    const { id = 0, parent = null } = this.store.state.branches.find((it) => it.current) ?? {};
-    if (parent === null) return;
+    if (!this.store.state.bookmark?.reader.isInTest) return false;
     await this.#pause();
-    await this.#show(this.client.call('openBranch', parent));
-    await this.#show(this.client.call('removeBranch', id));
+    await this.#show(this.client.call('leaveTest'));
+    return true;
   }
 
   /** Plays the next phase to its end. */
@@ -499,14 +549,19 @@ export class Session {
 
   /** @param {number} phase */
   async #runToPhase(phase) {
-    const { view, phaseEndNs, commentary } = this.store.state;
+    const { view, phaseEndNs, marks, commentary } = this.store.state;
     // These have no phases to choose from.
     if (!view || view.scenario || commentary?.challenge) return;
     const end = phaseEndNs[phase];
     if (phase > view.phase.completed) {
       this.targetPhase = phase;
       await this.#playToTarget();
-    } else if (end !== undefined && end < view.timeNs) await this.#seek(end);
+    } else if (end !== undefined) {
+      // At the end of the first and the last phase, the figures still show the second before it.
+      const restNs = phase === 1 || phase === 4 ? FIGURES_NS : 0;
+      const next = marks.find((mark) => mark.timeNs > end && endsRest(mark));
+      await this.#seek(Math.min(end + restNs, (next?.timeNs ?? Number.POSITIVE_INFINITY) - 1));
+    }
   }
 
   /**
@@ -542,9 +597,7 @@ export class Session {
   async #startPhase() {
     const { view, marks, headNs } = this.store.state;
     const { eventSeq = 0, timeNs = 0 } = view ?? {};
-    const next = marks.find(
-      ({ seq, name, rank }) => seq > eventSeq && (rank > 0 || name === 'phase_started'),
-    );
+    const next = marks.find((mark) => mark.seq > eventSeq && endsRest(mark));
     const cut = ownCutOf(this.store.state);
     if (cut !== null && view) this.store.set({ cutKey: cut, ...selectionFor(view, 'none:0') });
     if (
@@ -599,30 +652,32 @@ export class Session {
   #whilePaused(name, ...args) {
     return this.#inThisRun(async () => {
       await this.#pause();
+      await this.#leaveTest();
       await this.#show(this.client.call(name, ...args));
     });
   }
 
   /**
    * Requests another run. The page shows the old one until the new one is ready.
-   * @template {'start' | 'startWithLoad' | 'startScript' | 'restart' | 'reopen' | 'runScript' | 'openReplay' | 'openRecording'} Name
-   * @param {{ startOptions?: State['startOptions'], plays?: boolean, waits?: boolean }} how
+   * @template {'start' | 'startWithLoad' | 'startScript' | 'restart' | 'runScript' | 'openReplay' | 'openRecording'} Name
+   * @param {{ startOptions?: State['startOptions'], plays?: boolean, waits?: boolean, opening?: Opening }} how
    * @param {Name} name
    * @param {Parameters<Calls[Name]>} args
    * @returns {Promise<Answer<Name>>}
    */
-  #replaceRun({ startOptions = null, plays = false, waits = false }, name, ...args) {
+  #replaceRun({ startOptions = null, plays = false, waits = false, opening }, name, ...args) {
     this.openings += 1;
     this.store.set({ isOpening: true });
     const replace = async () => {
       [this.targetPhase, this.goal, this.firstViewUntilNs] = [0, null, 0];
-      const { startOptions: last } = this.store.state;
-      // A restart drops the script: the run begins with the hot shard.
-      const options = name === 'restart' ? last && { ...last, script: '' } : startOptions;
+      const { store } = this;
       try {
         const answer = /** @type {Answer<Name>} */ (await this.client.call(name, ...args));
-        this.store.receive('report' in answer ? answer.report : answer);
-        this.store.set({ startOptions: options });
+        const left = savedRunOf(store.state);
+        store.receive('report' in answer ? answer.report : answer);
+        const reader = 'report' in answer ? answer.reader : opening?.reader;
+        store.set({ startOptions, ...(reader && stateFor(store.state, reader)) });
+        this.onReplaced(left);
         if (plays && (this.store.state.isRunningScript || !this.store.state.commentary?.challenge))
           await this.#play(ENDLESS);
         else if (waits) this.wait();
@@ -678,9 +733,8 @@ export class Session {
       this.store.set({ problem: 'The challenge has not begun yet. Go forward on the timeline.' });
       return false;
     }
-    // A new layout is meant for the reader's cluster, and not for the test's copy of it.
-    if (failureKindOf(state) === 'afterCrash' && REQUESTS.includes(command.type))
-      await this.#leaveTest();
+    // Commands are for the reader's own cluster, where the node that the test has crashed is up.
+    if ((await this.#leaveTest()) && command.type === 'restart') return false;
     // Clear any error from an earlier command.
     this.store.set({ problem: '' });
     const isAccepted = await this.#show(this.client.call('submit', command));

@@ -112,6 +112,8 @@ function emptyRun() {
     requests: [],
     cutKey: null,
     dragged: null,
+    saved: null,
+    bookmark: null,
     verdict: null,
     guess: null,
     logShard: 0,
@@ -139,6 +141,7 @@ export class Store {
       chosenSpeed: 0,
       spanNs: 0,
       commands: [],
+      units: [],
       tab: '',
       isDetailed: false,
       isLecture: false,
@@ -191,6 +194,8 @@ export class Store {
     state.requests = report.requests ?? state.sceneDetails?.requests ?? [];
     state.interruptions = report.interruptions ?? state.interruptions;
     if (report.branches) state.branches = report.branches;
+    state.bookmark = report.bookmark ?? null;
+    if (report.saved) [state.saved, state.verdict] = [report.saved, report.verdict ?? null];
     const { playing, isLagging, headNs, isRunningScript, scriptError, commandCount } = report;
     state.nextSentenceNs = report.nextSentenceNs ?? null;
     if (scriptError) state.problem = scriptError;

@@ -3,19 +3,23 @@
 
 import type { EngineHost, QUERIES } from './engine/host.js';
 import type {
+  Bookmark,
   Branch,
   Cause,
   Check,
   Commentary,
   Comparison,
+  CourseUnit,
   Engine,
   Interruption,
   MarkedEvent,
   Milestone,
   PendingRequest,
   Position,
+  ReaderState,
   ReplayOutcome,
   SceneDetails,
+  SeekTarget,
   StepCaption,
   Versions,
   View,
@@ -75,9 +79,9 @@ export type Simulator = Pick<
   | 'recording'
   | 'removeBranch'
   | 'renameBranch'
-  | 'reopen'
   | 'replayPlan'
   | 'runScript'
+  | 'save'
   | 'startReplay'
   | 'startScript'
   | 'submit'
@@ -176,6 +180,19 @@ export interface Report {
   isLagging: boolean;
   /** The end of the current branch: later than the view after a step back. */
   headNs: number;
+  /** The engine's part of the bookmark of this moment. Real processes have none. */
+  bookmark?: Bookmark;
+  /** These two are left out while only time passes. */
+  saved?: State['saved'];
+  verdict?: Verdict | null;
+}
+/** Where the reader is: see saved-run.js. */
+export type SavedRun = NonNullable<RunState['saved']> &
+  Pick<RunState, 'startOptions' | 'isWaiting'> & { bookmark: Bookmark };
+/** Where a run opens. A link that was written by hand names only a time, and some name no moment at all. */
+export interface Opening {
+  at: SeekTarget | null;
+  reader?: Partial<ReaderState>;
 }
 /** A panic of the engine, with the data to reproduce it. */
 export interface Panic {
@@ -212,8 +229,10 @@ export interface Piece {
 export interface Verdict {
   result: 'testing' | 'passed' | 'failed';
   checks: Check[];
-  /** Where the test has left the run. */
-  shownAt: { branch: number; commandCount: number };
+  /** Whether the reader's cluster has had no command since the test. */
+  isCurrent: boolean;
+  /** The number of commands up to the moment that shows the result. */
+  shownCommands: number;
 }
 export interface Mark {
   /** For a violation: what is wrong. */
@@ -274,6 +293,10 @@ export interface RunState {
   cutKey: number | null;
   /** What the user is dragging. */
   dragged: Piece | null;
+  /** The run with all its branches as text, and whether it has had no command or script since its start. */
+  saved: { text: string; isUnchanged: boolean } | null;
+  /** The engine's part of the bookmark of this moment. */
+  bookmark: Bookmark | null;
   /** The last test of a challenge. */
   verdict: Verdict | null;
   /** The answer that the reader has chosen for the question of the lesson. */
@@ -315,6 +338,8 @@ export interface State extends RunState {
   spanNs: number;
   /** The names of the commands that the engine accepts. */
   commands: string[];
+  /** The units of the course; none for real processes and for other applications. */
+  units: CourseUnit[];
   /** The open tab of the dock; '' if the dock is closed. */
   tab: Tab | '';
   /** Whether "Show everything" is on. */

@@ -29,6 +29,8 @@ const POLL_INTERVAL_NS: u64 = SECOND_NS / 10;
 const EFFECT_NS: u64 = SECOND_NS / 2;
 /// Throughput and latency are measured for this many seconds.
 const MEASURED_SECONDS: usize = 3;
+/// The page shows the figures of the last second beside a verdict, so the verdict names its own period.
+const MEASURED: &str = "In the next three seconds";
 
 /// The result of one check.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -137,7 +139,8 @@ impl Challenge {
         let seed = session.run().simulation().options().seed;
         let story = measure(None, &mut self.start(seed)?)?.requests_per_second;
         let own = measure(None, session)?.requests_per_second;
-        let text = format!("Your layout serves {own} requests/s, and the story's serves {story}.");
+        let text =
+            format!("{MEASURED}, your layout serves {own} requests/s, and the story's {story}.");
         Ok(Check::new(own > story, text))
     }
 }
@@ -161,7 +164,8 @@ fn check_latency(site: Option<u16>, goal_ms: u64, session: &mut Session) -> Resu
     // The verdict must agree with the rounded figure that the reader sees.
     let ms = (measure(site, session)?.latency_ns + 500_000) / 1_000_000;
     let place = site.map(|site| format!(" near site {site}")).unwrap_or_default();
-    let text = format!("The median latency{place} is {ms} ms, and the goal is {goal_ms} ms.");
+    let text =
+        format!("{MEASURED}, the median latency{place} is {ms} ms, and the goal is {goal_ms} ms.");
     Ok(Check::new(ms <= goal_ms, text))
 }
 

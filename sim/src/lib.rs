@@ -151,7 +151,7 @@ pub use self::{
     script::{
         CommandReference, EventMatcher, MessageMatcher, NodeBinding, RoleSelector, ScriptStep,
     },
-    session::{BranchView, Position, SeekPlan, Timeline},
+    session::{Bookmark, BranchView, Position, ReaderState, SeekPlan, Timeline},
     simulation::{NodeUsage, Usage},
     version::SOURCE_DIGEST,
 };

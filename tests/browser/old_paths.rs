@@ -7,7 +7,6 @@ use wasm_bindgen_test::wasm_bindgen_test;
 
 #[wasm_bindgen_test]
 fn the_wasm_class_keeps_its_methods() {
-    let _ = (Engine::exportEvents, Engine::messageHistory);
     let Ok(engine) = Engine::new() else { panic!("the default options are valid") };
     assert!(engine.has_phases() && !engine.digest().is_empty());
 }

@@ -111,7 +111,7 @@ fn a_command_in_the_past_opens_a_branch_and_keeps_the_old_one() {
     let names = |session: &Session| -> Vec<(String, bool)> {
         session.branches().into_iter().map(|b| (b.name, b.current)).collect()
     };
-    let act = "crash n2, 2.000 s".to_owned();
+    let act = "Crash n2 (2.000 s)".to_owned();
     assert_eq!(names(&session), [("Original run".into(), false), (act.clone(), true)]);
 
     assert_eq!(rerun_branch_to(&mut session, 0, SeekTarget::Moment(head)), first);
@@ -283,8 +283,8 @@ fn a_saved_session_goes_on_where_it_was() {
     let digest = advance_to(&mut session, SeekTarget::Time(1_400 * MS));
 
     let saved = session.to_text();
-    let (mut again, at) = Session::reopen(&saved).expect("it was just saved");
-    assert_eq!(advance_to(&mut again, at), digest);
+    let (mut again, _) = Session::from_text(&saved).expect("it was just saved");
+    assert_eq!(advance_to(&mut again, SeekTarget::Moment(session.head())), digest);
     let names = |session: &Session| -> Vec<String> {
         session.branches().into_iter().map(|branch| branch.name).collect()
     };
@@ -292,5 +292,5 @@ fn a_saved_session_goes_on_where_it_was() {
     let end = SeekTarget::Time(4_000 * MS);
     assert_eq!(advance_to(&mut again, end), advance_to(&mut session, end));
     assert_eq!(again.recording(), session.recording());
-    assert!(Session::reopen(&saved[1..]).is_err());
+    assert!(Session::from_text(&saved[1..]).is_err());
 }

@@ -83,7 +83,7 @@ fn more_leaders_with_three_replicas_each_beat_the_story() {
 fn the_story_survives_no_crash_and_a_third_replica_adds_no_throughput() {
     let shown = failure(1, "wait 1 ms", "If n4 crashes, keys 101–200 stay unavailable");
     assert_eq!(unavailable_keys(&shown), [(101, 200)]);
-    let shown = failure(1, "move shard_b n3 n4 n5", "Your layout serves");
+    let shown = failure(1, "move shard_b n3 n4 n5", "your layout serves");
     assert!(shown.view(false).nodes.iter().map(|it| it.ops_per_second).sum::<u32>() < 310);
     failure(1, "crash n2", "n2 is off. Switch it on first");
 }
@@ -105,7 +105,7 @@ fn a_cut_in_the_middle_or_without_new_leaders_misses_the_latency() {
     for commands in
         ["split shard_a 101; move shard_b n4 n5 n3", "split shard_a 177; split shard_b 182"]
     {
-        let shown = failure(2, commands, "The median latency is");
+        let shown = failure(2, commands, "the median latency is");
         assert!(shown.view(false).clients.iter().all(|it| it.latency_ns > 60_000_000));
     }
     failure(2, "split shard_a 175; split shard_b 179; split shard_c 183", "you have made 3");
@@ -179,6 +179,6 @@ fn a_majority_in_one_site_is_lost_with_it_and_a_distant_leader_is_slow() {
     let shown =
         failure(4, "move shard_a n3 n4 n5", "If site 2 crashes, keys 1–60 stay unavailable");
     assert_eq!(unavailable_keys(&shown), [(1, 60)]);
-    let shown = failure(4, "move shard_a n1 n3 n5", "The median latency near site 2 is");
+    let shown = failure(4, "move shard_a n1 n3 n5", "the median latency near site 2 is");
     assert!(shown.view(false).clients[..4].iter().all(|it| it.latency_ns > 80_000_000));
 }

@@ -241,18 +241,11 @@ fn the_endings_side_by_side_are_those_of_the_two_runs() {
 }
 
 #[test]
-fn the_course_has_every_lesson_and_challenge_and_each_lesson_leads_on() {
+fn the_course_has_every_lesson_and_challenge() {
     let course: Vec<_> = CourseUnit::all().map(|it| it.name).collect();
     let lessons = LESSONS.iter().map(Lesson::view);
-    let others = lessons.clone().map(|it| it.name).chain(CHALLENGES.iter().map(Challenge::name));
+    let others = lessons.map(|it| it.name).chain(CHALLENGES.iter().map(Challenge::name));
     assert!(course.iter().copied().filter(|it| !it.is_empty()).eq(others));
-    for lesson in lessons {
-        assert!(
-            course
-                .windows(2)
-                .any(|it| (it[0], Some(it[1])) == (lesson.name, lesson.next.map(|it| it.0)))
-        );
-    }
 }
 
 /// The stage reads a follower's timeout from a copy of OpenRaft's random stream.

@@ -46,6 +46,7 @@ mod reports;
 mod run;
 mod salvage;
 mod sample;
+mod saved_sessions;
 mod scenarios;
 mod scene;
 mod script_files;

@@ -45,8 +45,8 @@ test('the story fails the first challenge, and a solution passes it again from i
   expect(results).toHaveLength(6);
   const { search, hash } = new URL(await sharedLink(page));
   await open(page, search + hash);
-  await button(page, 'Test my cluster').click();
   await expect(checks).toHaveText(results);
+  await expect(headline).toContainText('Solved.');
 });
 
 test('a failed upgrade goes back to its outage, and offers to undo the crash', async ({ page }) => {
@@ -80,6 +80,8 @@ test('a change after a failed test goes to the reader’s cluster, and a test ch
   await button(page, 'Play').waitFor();
   const before = await digest(page);
   await button(page, 'Test my cluster').click();
-  await expect(page.locator('#headline')).toContainText('Not yet. Your layout serves');
+  await expect(page.locator('#headline')).toContainText(
+    'Not yet. In the next three seconds, your layout',
+  );
   expect(await digest(page)).toBe(before);
 });

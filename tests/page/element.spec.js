@@ -179,6 +179,16 @@ test('calls take effect in their order, however quickly they come', async ({ pag
   await expect(headline).toContainText('no heartbeat');
 });
 
+test('no call of `next` is dropped while a phase plays', async ({ page, baseURL }) => {
+  const { element } = await openSlides(page, `src="${baseURL}/"`);
+  await element.evaluate((/** @type {ShardScopeElement} */ slide) => [
+    slide.next(),
+    slide.next(),
+    slide.next(),
+  ]);
+  await expect(element).toHaveAttribute('data-phase', /"phase":4/);
+});
+
 test('the next phase after a seek is the one that follows that moment', async ({
   page,
   baseURL,

@@ -72,7 +72,7 @@ test('a link has a recording only after a change', async ({ page }) => {
   await expect(page.getByTestId('time')).toHaveText(/^1\.(5|49)\d+\ss$/);
   await button(page, 'Step forward').click();
   const link = await sharedLink(page);
-  expect(link).toMatch(/\/\?speed=100&seed=11#scenario=leader-crash&steps=\d+&v=\w+$/);
+  expect(link).toMatch(/\/\?speed=100&seed=11#scenario=leader-crash&moment=[\d-]+&v=\w+$/);
   const shown = await digest(page);
   await page.goto('about:blank');
   await page.goto(link);

@@ -189,7 +189,7 @@ test('the address asks for the run that is shown', { tag: '@nightly' }, async ({
   await expect(page.locator('#seed')).toHaveText('11');
   await expect(page).toHaveURL(/\/\?speed=100&seed=11$/);
   await button(page, 'Share').click();
-  await expect(page).toHaveURL(/#.+&steps=\d+/);
+  await expect(page).toHaveURL(/#[\w-]{100}/);
   // A scenario starts with the seed of the page.
   await button(page, 'Scenarios').click();
   await page.getByRole('link', { name: /^Can a shard split/ }).click();
@@ -292,7 +292,7 @@ test('where the page may not copy, it shows the link', async ({ page }) => {
   await open(page);
   await button(page, 'Share').click();
   const link = page.getByRole('textbox', { name: 'Link' });
-  await expect(link).toHaveValue(/#.+&steps=\d+/);
+  await expect(link).toHaveValue(/#phases&moment=\d+/);
   await expect(link).toHaveValue(await page.evaluate(() => location.href));
   await expect(page.locator('#notice')).not.toContainText('copied');
 });

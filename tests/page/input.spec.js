@@ -99,7 +99,7 @@ test('of two links in a row, the last one stays open', async ({ page }) => {
     (hashes) => {
       for (const hash of hashes) location.hash = hash;
     },
-    [new URL(link).hash.replace('steps=', 'steps=0'), '#scenario=leader-crash'],
+    [new URL(link).hash.replace('moment=', 'moment=0'), '#scenario=leader-crash'],
   );
   await expect(page.locator('#headline')).toHaveText(/^Another node took over/);
 });

@@ -34,7 +34,7 @@ test('in lecture view, all text has at least 20 px, and a clicker goes through t
   await expect.poll(() => smallTexts(page)).toEqual([]);
   await expect(page.locator('.client:not(.idle)').first()).toBeInViewport();
   const headline = page.locator('#headline');
-  await page.keyboard.press('PageDown');
+  await page.keyboard.press('ArrowDown');
   await expect(headline).toContainText('The split is one entry');
   await expect(button(page, 'Play')).toBeVisible();
   await page.keyboard.press('ArrowRight');

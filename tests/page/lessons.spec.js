@@ -34,7 +34,7 @@ test('a link and a picture of a run without its rule say so', async ({ page, con
   await finishLesson(page);
   await expect(mainButton(page, 'Next lesson')).toBeVisible();
   await button(page, 'Share').click();
-  await expect(page).toHaveURL(/&at=/);
+  await expect(page).toHaveURL(/&moment=/);
   const download = page.waitForEvent('download');
   await page.locator('[data-export="scene svg"]').click();
   const picture = await readFile(await (await download).path(), 'utf8');

@@ -87,7 +87,7 @@ test('a clicker goes through two crashes, and adds a third replica', { tag: '@ni
   await runPhases(page, 4);
   await button(page, 'Play').waitFor();
   const expectNext = async (/** @type {RegExp} */ sentence) => {
-    await nextStop(page, () => page.keyboard.press('PageDown'));
+    await nextStop(page, () => page.keyboard.press('ArrowDown'));
     await expect(headline(page)).toHaveText(sentence);
   };
   await expectNext(/cannot be written.*n1, is down/);
@@ -117,7 +117,7 @@ test('a clicker goes through two crashes, and adds a third replica', { tag: '@ni
   );
   await button(page, 'Play').waitFor();
   await button(page, 'Fix it').click();
-  await expect(button(page, 'Your turn')).toBeVisible();
+  await expect(button(page, 'Next lesson')).toBeVisible();
   await expect(button(page, 'Next sentence')).toBeDisabled();
   await expect(page.locator('#captions')).toContainText('took over');
   await expect(page.getByTestId('branches')).toBeHidden();

@@ -119,7 +119,7 @@ test('a scenario is saved, opened, changed and deleted', { tag: '@nightly' }, as
   await expect(card).toHaveCount(1);
   await button(page, 'Delete A short crash').click();
   await expect(card).toHaveCount(0);
-  await button(page, 'Undo').click();
+  await page.getByRole('dialog').getByRole('button', { name: 'Undo' }).click();
   await expect(card).toHaveCount(1);
   await button(page, 'Delete A short crash').click();
   await page.keyboard.press('Escape');

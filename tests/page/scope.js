@@ -55,6 +55,7 @@ const PREFIXES = [
   'Break something',
   'Fix it',
   'What else can happen?',
+  'Next lesson',
   'Your turn',
   'Test my cluster',
   'Back to my cluster',

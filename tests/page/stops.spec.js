@@ -153,7 +153,7 @@ for (const [device, width, height, colorScheme, tag] of VIEWS) {
     const press = () =>
       device === 'a phone'
         ? button(page, 'Next sentence').click()
-        : page.keyboard.press('PageDown');
+        : page.keyboard.press('ArrowDown');
     const seen = [];
     while (seen.at(-1) !== 'won-back') {
       const stop = await nextStop(page, press);
@@ -211,7 +211,7 @@ test('on a phone, the first view says what this is, and each sentence opens its 
 test('no click is lost, however quickly they come', { tag: '@nightly' }, async ({ page }) => {
   await open(page, '?lecture&speed=1/50');
   const headline = page.locator('#headline');
-  for (let clicks = 0; clicks < 2; clicks += 1) await page.keyboard.press('PageDown');
+  for (let clicks = 0; clicks < 2; clicks += 1) await page.keyboard.press('ArrowDown');
   await expect(headline).toHaveAttribute('data-caption', 'apply-split');
   for (let clicks = 0; clicks < 2; clicks += 1) await page.keyboard.press('PageUp');
   await expect(headline).toHaveAttribute('data-caption', 'hot');

@@ -9,7 +9,7 @@ export interface ShardScopeElement extends HTMLElement {
    * @param at such as `'2.4s'`, `'850ms'`, or a number of seconds
    */
   seek(at: string | number): void;
-  /** Plays the next of the four phases, or a scenario up to its next caption. */
+  /** Presses the main button: plays the next of the four phases, or a scenario up to its next caption. */
   next(): void;
   addEventListener<K extends keyof ShardScopeEvents>(
     type: K,

@@ -1,30 +1,11 @@
 //! Deprecated names, kept so that existing code still compiles.
 #![allow(missing_docs, reason = "the notes name the documented items")]
-#![allow(deprecated, reason = "the bindings call the deprecated methods")]
 
 use shardscope_engine::calls::prelude::*;
 use shardscope_sim::{Recording, ReplayPlan, Script, Session};
 use wasm_bindgen::prelude::*;
 
 use crate::engine::Engine;
-use crate::interface::{answer, read};
-
-#[allow(non_snake_case, reason = "the names are those of JavaScript")]
-#[wasm_bindgen]
-impl Engine {
-    #[deprecated(note = "replaced by `exportRecording`")]
-    pub fn exportEvents(&mut self, format: JsValue, spanNs: JsValue) -> Result<JsValue, JsError> {
-        let (format, span_ns): (Export, f64) = (read(format)?, read(spanNs)?);
-        let now_ns = self.simulation().time().as_nanos();
-        let from_ns = now_ns.saturating_sub(span_ns as u64);
-        answer(|| Ok(format.render(self.simulation(), from_ns..=now_ns)))
-    }
-    #[deprecated(note = "replaced by `messageDiagram`")]
-    pub fn messageHistory(&mut self, spanNs: JsValue) -> Result<JsValue, JsError> {
-        let span_ns: f64 = read(spanNs)?;
-        answer(|| Ok(self.simulation().message_history(span_ns as u64)))
-    }
-}
 
 // Only Rust can call these, so they add nothing to the size of the module.
 impl Engine {

@@ -104,6 +104,10 @@ impl Host for Engine {
     fn options_without_scenario(&self) -> Options {
         self.simulation().options().clone().with_scenario("")
     }
+
+    fn setup_script(&self) -> &str {
+        Scenario::setup_script(self.simulation().options())
+    }
 }
 
 shardscope_engine::declare_calls! {

@@ -2,14 +2,13 @@
 // and a scenario or a link to a moment for as long as the page shows it. Other parameters are left alone.
 
 import { SPEEDS } from '../engine/pacing.js';
-import { sentenceOf } from '../format.js';
-import { selectionFor } from '../selection.js';
-import { momentOf, pack, readAddress, unpackRecording } from './links.js';
+import { savedRunOf } from '../saved-run.js';
+import { describeBookmark, openingOf, pack, readAddress, unpackRecording } from './links.js';
 import { engineOf, offerVersion } from './versions.js';
 
 /** @import { Session } from '../session.js' */
 /** @import { Store } from '../state.js' */
-/** @import { Selection, State } from '../types.d.ts' */
+/** @import { SavedRun, State } from '../types.d.ts' */
 
 /** The parameters that control how this page looks when it is embedded. */
 const ONLY_EMBEDDED = ['embed', 'theme', 'still'];
@@ -25,14 +24,10 @@ export class Address {
   constructor(store, session) {
     this.store = store;
     this.session = session;
-    /** A link to a moment of a run. */
-    this.link = { runId: 0, steps: 0, hash: '' };
-    /** Settles when the last link is open. */
-    let last = Promise.resolve();
-    addEventListener('hashchange', ({ newURL }) => {
-      // Uses the event's URL, because the address bar may have been rewritten since.
-      last = last.then(() => this.#follow(new URL(newURL)));
-    });
+    /** A link to the moment on screen. */
+    this.link = { moment: '', hash: '' };
+    /** The number of entries of the browser's history that are being opened. The URL is theirs meanwhile. */
+    this.changes = 0;
   }
 
   /**
@@ -42,116 +37,86 @@ export class Address {
    */
   async open(address) {
     const { store, session } = this;
-    const { recording, scenario, script, file, on, ...link } = readAddress(address);
-    const at = momentOf(link);
+    const { recording, scenario, script, file, ...link } = readAddress(address);
+    const opening = openingOf(address.hash);
     /** The engine that made the link, if the run may differ here. */
     let { engine } = link;
     const { runId } = store.state;
     const query = new URLSearchParams(address.search);
-    const seed = query.get('seed') ?? SEED;
+    const [seed, shards] = [query.get('seed') ?? SEED, Number(query.get('shards'))];
     if (recording) {
       const text = await unpackRecording(recording);
-      engine = (await session.openRecording(text, at)) ? '' : engineOf(text);
+      const isSame = await session.openRecording(text, opening.at && opening);
+      engine = isSame ? '' : engineOf(text);
     } else if (script || file) {
       const { openLinkedScript } = await import('./script-links.js');
-      await openLinkedScript(session, script, file, at);
-    } else if (scenario) await session.startScenario(scenario, { seed, at });
-    // Without a fragment, the Back button has led from a scenario to the four phases.
-    else if (at || (address.hash === '' && store.state.startOptions?.scenario))
-      await session.start(seed, Number(query.get('shards')), at);
-    const isOpen = store.state.runId !== runId && (recording || at);
-    if (!store.state.view || !isOpen) return;
-    store.set(selectionFor(store.state.view, on));
+      await openLinkedScript(session, script, file, { seed, shards, opening });
+    } else if (scenario) await session.startScenario(scenario, { seed, opening });
+    else if (opening.at || store.state.view) await session.start(seed, shards, opening);
+    if (store.state.runId === runId || !(recording || opening.at)) return;
     this.#show(address.hash);
     offerVersion(store, engine, address.search + address.hash);
   }
 
   /**
-   * Starts a scenario as a new entry of the browser's history.
-   * @param {string} name '' for the four phases
-   */
-  async visit(name) {
-    const hash = name && `#scenario=${name}`;
-    if (hash !== location.hash)
-      history.pushState(null, '', hash || location.pathname + location.search);
-    if (name) await this.session.startScenario(name);
-    else await this.session.start(this.store.state.view?.seed ?? '');
-  }
-
-  /**
-   * Puts a link to this moment in the address bar, until the page moves to another moment.
-   * @param {boolean} [isExact] whether it names the time, which can lie between two steps
+   * Pauses, and puts a link to this moment in the address bar until the page moves on.
    * @returns {Promise<string>} the link
    */
-  async showNow(isExact = false) {
-    const link = await this.linkToNow([], isExact);
+  async showNow() {
+    const link = await this.linkTo(await this.session.save(), []);
     this.#show(new URL(link).hash);
     return link;
   }
 
   /**
-   * A link to this moment. It includes a recording only if the user has changed the run since it started.
+   * A link to the run on screen. If a name reproduces the run, the link has that name instead of its text: it is short,
+   * and still fits a lesson that has been revised.
+   * @param {SavedRun | null} run
    * @param {string[]} [without] the parameters of this page that it does not have
-   * @param {boolean} [isExact] see `showNow`
    */
-  async linkToNow(without = ONLY_EMBEDDED, isExact = false) {
+  async linkTo(run, without = ONLY_EMBEDDED) {
     const { state } = this.store;
-    const query = state.startOptions ? 'recordingOfChanges' : 'recording';
-    const recording = await this.session.query(query);
-    // The engine answers in order, so the state already reflects earlier actions, such as a step.
-    const { view, selection, versions } = state;
     const search = new URLSearchParams(location.search);
     for (const name of without) search.delete(name);
-    const shown = search.size > 0 ? `?${search}` : '';
-    const [corrected = '', start = ''] = addressOf(state, shown).split('#');
-    const parts = [
-      recording ? await pack(recording) : start || 'phases',
-      // The sentences of a lesson also follow commands, which are no steps.
-      isExact || state.commentary?.lesson
-        ? `at=${(((view?.timeNs ?? 0) + 1) / 1e6).toFixed(6)}ms`
-        : `steps=${view?.steps}`,
-      selection.kind === 'none' ? '' : `on=${nameOf(selection)}`,
-      recording ? '' : `v=${versions?.engine}`,
-    ];
+    const [query = '', start = ''] = addressOf(state, search.size ? `?${search}` : '').split('#');
+    const hasName =
+      run?.isUnchanged && run.startOptions?.script === '' && !run.bookmark.reader.testedAt;
+    const fragment = hasName
+      ? `${start || 'phases'}&${describeBookmark(run.bookmark)}&v=${state.versions?.engine}`
+      : await pack(await this.session.sharedText(run));
     const [page] = location.href.split(/[?#]/, 1);
-    return `${page}${corrected}#${parts.filter((part) => part !== '').join('&')}`;
+    return `${page}${query}#${fragment}`;
   }
 
   /** @param {string} hash */
   #show(hash) {
-    const { runId, view } = this.store.state;
-    this.link = { runId, steps: view?.steps ?? 0, hash };
-    history.replaceState(null, '', hash);
+    this.link = { moment: momentOf(this.store.state), hash };
+    history.replaceState(history.state, '', hash);
   }
 
   /** @param {State} state */
   update(state) {
-    if (!state.view || state.isOpening) return;
-    const { link } = this;
-    const isLinked = link.runId === state.runId && link.steps === state.view.steps;
-    const shown = isLinked ? location.search + link.hash : addressOf(state, location.search);
+    if (!state.view || state.isOpening || this.changes > 0) return;
+    // An address that is copied by hand must not name anything but the screen either.
+    if (this.link.hash && this.link.moment !== momentOf(state)) this.link.hash = '';
+    const { hash } = this.link;
+    const shown = hash ? location.search + hash : addressOf(state, location.search);
     if (shown === location.search + location.hash) return;
     try {
-      history.replaceState(null, '', location.pathname + shown);
+      history.replaceState(history.state, '', location.pathname + shown);
     } catch {
       // Some browsers refuse this for a local file, or in a frame.
     }
   }
-
-  /** @param {URL} address */
-  async #follow(address) {
-    try {
-      await this.open(address);
-    } catch (error) {
-      this.store.set({ problem: sentenceOf(error) });
-    }
-  }
 }
 
-/** @param {Selection} selection */
-function nameOf({ kind, id, node }) {
-  if (kind === 'link') return `link:${node}-${id}`;
-  return kind === 'place' ? `place:${id}-${node}` : `${kind}:${id}`;
+/**
+ * Changes whenever a link would.
+ * @param {State} state
+ */
+function momentOf(state) {
+  const branch = state.branches.find(({ current }) => current)?.id;
+  return JSON.stringify([state.runId, branch, savedRunOf(state)?.bookmark]);
 }
 
 /**

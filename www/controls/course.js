@@ -3,12 +3,11 @@
 import { buttonById, byId, setText } from '../dom.js';
 import { remember, remembered } from '../memory.js';
 import { html, nothing, render } from '../vendor/lit-html.js';
-import { currentVerdict } from '../verdict.js';
+import { unitOf } from '../view/next-action.js';
 
-/** @import { Session } from '../session.js' */
 /** @import { Store } from '../state.js' */
 /** @import { CourseUnit, State } from '../types.d.ts' */
-/** @import { Address } from './address.js' */
+/** @import { BrowserHistory } from './history.js' */
 
 /** The names of the units that are done, each after a space, and the unit that was opened last. */
 const [DONE, LAST] = ['shardscope-course-done', 'shardscope-course-last'];
@@ -18,26 +17,19 @@ const PHASES = 'phases';
 export class Course {
   /**
    * @param {Store} store
-   * @param {Session} session
-   * @param {Address} address
+   * @param {BrowserHistory} history
    */
-  constructor(store, session, address) {
+  constructor(store, history) {
     this.store = store;
-    this.address = address;
+    this.history = history;
     this.dialog = /** @type {HTMLDialogElement} */ (byId('course-dialog'));
     this.count = /** @type {HTMLElement} */ (buttonById('course').querySelector('small'));
-    /** @type {CourseUnit[]} */
-    this.units = [];
     this.done = new Set(remembered(DONE).split(' '));
     this.last = remembered(LAST);
-    this.loaded = session.query('course').then(
-      (units) => {
-        this.units = units;
-        store.changed();
-      },
-      // The page reports an engine that cannot load.
-      () => {},
-    );
+  }
+
+  get units() {
+    return this.store.state.units;
   }
 
   /** Whether the reader has opened a lesson. */
@@ -52,15 +44,10 @@ export class Course {
     return this.units.slice(Math.max(0, from)).find(open) ?? this.units.find(open);
   }
 
-  /** @param {string} name */
-  after(name) {
-    return this.units[this.units.findIndex((it) => it.name === name) + 1];
-  }
-
   /** @param {State} state */
   update(state) {
     const { units } = this;
-    const current = units.find(({ name }) => name === unitNameOf(state));
+    const current = unitOf(state);
     if (current && !state.isOpening) this.#note(current, isComplete(state));
     const done = units.filter((it) => this.done.has(idOf(it))).length;
     setText(this.count, done > 0 ? `${done}/${units.length}` : '');
@@ -71,9 +58,8 @@ export class Course {
     if (this.dialog.open) this.#draw(current);
   }
 
-  async open() {
-    await this.loaded;
-    this.#draw(this.units.find(({ name }) => name === unitNameOf(this.store.state)));
+  open() {
+    this.#draw(unitOf(this.store.state));
     this.dialog.showModal();
     byId('course-list').querySelector('a')?.focus();
   }
@@ -101,7 +87,7 @@ export class Course {
       if (event.ctrlKey || event.metaKey || event.shiftKey) return;
       event.preventDefault();
       this.dialog.close();
-      this.address.visit(name);
+      this.history.visit(name);
     };
     const hrefOf = (/** @type {string} */ name) => (name ? `#scenario=${name}` : `#${PHASES}`);
     const drawUnit = (/** @type {CourseUnit} */ unit) => {
@@ -129,21 +115,12 @@ export class Course {
 const idOf = ({ name }) => name || PHASES;
 
 /**
- * The name of the unit that the run belongs to: '' for the four phases, and `null` for none.
- * @param {State} state
- */
-function unitNameOf({ commentary, view }) {
-  const named = commentary?.lesson ?? commentary?.challenge;
-  return named?.name ?? (view && !view.scenario && view.phase.completed > 0 ? '' : null);
-}
-
-/**
  * A lesson is complete at the end of its second run.
  * @param {State} state
  */
 function isComplete(state) {
   const { lesson, challenge, lessonSwitch, steps = [] } = state.commentary ?? {};
-  if (challenge) return currentVerdict(state)?.result === 'passed';
+  if (challenge) return Boolean(state.verdict?.isCurrent && state.verdict.result === 'passed');
   if (!lesson) return state.view?.phase.completed === 4;
   return (lessonSwitch?.isFlipped ?? true) && steps.some(({ id }) => id === 'ending');
 }

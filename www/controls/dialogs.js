@@ -11,6 +11,7 @@ import { ONLY_SIMULATED } from '../engine/live.js';
 /** @import { Scene } from '../view/scene.js' */
 /** @import { Address } from './address.js' */
 /** @import { CaptionSteps } from './captions.js' */
+/** @import { BrowserHistory } from './history.js' */
 
 const NOT_LOADED = 'This part of the page could not be loaded: check the network, and try again.';
 
@@ -21,21 +22,25 @@ export class Dialogs {
    * @param {Store} store
    * @param {Session} session
    * @param {Address} address
+   * @param {BrowserHistory} history
    * @param {CaptionSteps} captions
    * @param {Scene} scene
    * @param {Loop} loop gets the panels
    */
-  constructor(store, session, address, captions, scene, loop) {
+  constructor(store, session, address, history, captions, scene, loop) {
     this.store = store;
     this.session = session;
     this.address = address;
+    this.history = history;
     this.captions = captions;
     this.scene = scene;
     this.loop = loop;
     /** @type {Promise<LoadedDialogs | null | undefined> | null} */
     this.loaded = null;
-    const share = () => this.#open(({ share }) => share.open());
-    buttonById('share').addEventListener('click', share);
+    buttonById('share').addEventListener('click', () => {
+      captions.cancel();
+      this.#open(({ share }) => share.open());
+    });
     buttonById('gallery').addEventListener('click', () => this.openGallery());
     buttonById('course').addEventListener('click', () =>
       this.#open(({ course }) => course?.open()),
@@ -86,8 +91,15 @@ export class Dialogs {
 
   async #createDetails() {
     const { createDetails } = await import('../details.js');
-    const { store, session, address, captions, scene } = this;
-    const { story, parts, dialogs } = createDetails(store, session, address, captions, scene);
+    const { store, session, address, history, captions, scene } = this;
+    const { story, parts, dialogs } = createDetails(
+      store,
+      session,
+      address,
+      history,
+      captions,
+      scene,
+    );
     this.loop.scene.push(...story);
     this.loop.panels.push(...parts);
     // Draws whatever the user opened during loading.

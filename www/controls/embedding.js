@@ -2,6 +2,7 @@
 
 import { copy } from '../clipboard.js';
 import { byId, fieldOf } from '../dom.js';
+import { savedRunOf } from '../saved-run.js';
 import { html, nothing, render } from '../vendor/lit-html.js';
 
 /** @import { Store } from '../state.js' */
@@ -19,16 +20,19 @@ export function wireEmbedding(store, address) {
   const content = /** @type {HTMLElement} */ (section.lastElementChild);
   section.addEventListener('toggle', async () => {
     // Closing the section removes the iframe, which would otherwise keep running.
-    render(section.open ? drawSnippet(store, await frameOf(address)) : nothing, content);
+    render(section.open ? drawSnippet(store, await frameOf(store, address)) : nothing, content);
   });
   byId('share-dialog').addEventListener('toggle', () => {
     section.open = false;
   });
 }
 
-/** @param {Address} address */
-async function frameOf(address) {
-  const link = new URL(await address.linkToNow());
+/**
+ * @param {Store} store
+ * @param {Address} address
+ */
+async function frameOf(store, address) {
+  const link = new URL(await address.linkTo(savedRunOf(store.state)));
   link.search = `?embed${link.search.replace('?', '&')}`;
   const frame = document.createElement('iframe');
   frame.src = link.href;

@@ -43,6 +43,7 @@ export function wireFiles(store, session, chooseAssertions) {
     dialog.hidePopover();
     try {
       const text = await readText(file);
+      if (!text.trim()) throw new Error(`${file.name} is empty.`);
       if (!/^\s*[[{]/.test(text)) await openScript(session, text);
       else if (!(await session.openRecording(text)))
         offerVersion(store, engineOf(text), `#${await pack(text)}`);
@@ -52,7 +53,7 @@ export function wireFiles(store, session, chooseAssertions) {
     }
   };
   buttonById('save').addEventListener('click', async () =>
-    download(await session.query('recording'), '.json'),
+    download(await session.sharedText(await session.save()), '.json'),
   );
   buttonById('copy-test').addEventListener('click', async () => {
     if (!chooseAssertions) return;

@@ -1,6 +1,7 @@
 // The controls of the embedded page: full screen, and a link to the whole page at the current moment.
 
 import { byId } from '../dom.js';
+import { savedRunOf } from '../saved-run.js';
 import { html, render } from '../vendor/lit-html.js';
 import { drawFullScreenButton } from './full-screen.js';
 import { ParentPage } from './parent.js';
@@ -9,20 +10,20 @@ import { ParentPage } from './parent.js';
 /** @import { Store } from '../state.js' */
 /** @import { Part, State } from '../types.d.ts' */
 /** @import { Address } from './address.js' */
-/** @import { CaptionSteps } from './captions.js' */
+/** @import { Next } from './next.js' */
 
 /**
  * The parts of the embedded page.
  * @param {Store} store
  * @param {Session} session
- * @param {CaptionSteps} captions
+ * @param {Next} next
  * @param {Address} address
  * @param {string} origin of the parent page, if it sends messages
  * @returns {Part[]}
  */
-export function createFrameParts(store, session, captions, address, origin) {
+export function createFrameParts(store, session, next, address, origin) {
   const frame = new Frame(store, session, address);
-  return URL.canParse(origin) ? [frame, new ParentPage(store, session, captions, origin)] : [frame];
+  return URL.canParse(origin) ? [frame, new ParentPage(store, session, next, origin)] : [frame];
 }
 
 class Frame {
@@ -51,8 +52,8 @@ class Frame {
   }
 
   /** @param {State} state */
-  update({ runId, view, playing, isServing }) {
-    const moment = `${runId} ${view?.steps}`;
+  update({ runId, view, commandCount, playing, isServing }) {
+    const moment = `${runId} ${view?.timeNs} ${view?.steps} ${commandCount}`;
     // While the run plays, the link is only computed on a click.
     if (!view || playing || isServing || moment === this.linked) return;
     this.linked = moment;
@@ -60,14 +61,15 @@ class Frame {
   }
 
   async #updateLink() {
-    this.link = await this.address.linkToNow();
+    const run = savedRunOf(this.store.state);
+    if (run) this.link = await this.address.linkTo(run);
     this.#draw();
   }
 
   /** @param {Event} event */
   async #open(event) {
     event.preventDefault();
-    await this.session.pause();
+    await this.session.save();
     await this.#updateLink();
     open(this.link, '_blank', 'noopener');
   }

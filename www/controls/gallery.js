@@ -38,10 +38,10 @@ const CARD_WIDTH = 256;
 /**
  * @param {Store} store
  * @param {Session} session
- * @param {import('./address.js').Address} address
+ * @param {import('./history.js').BrowserHistory} history
  * @param {import('./course.js').Course | null} course
  */
-export function createGallery(store, session, address, course) {
+export function createGallery(store, session, history, course) {
   const dialog = /** @type {HTMLDialogElement} */ (byId('gallery-dialog'));
   /** @type {Scenario[]} */
   let scenarios = [];
@@ -49,7 +49,7 @@ export function createGallery(store, session, address, course) {
     event.preventDefault();
     const { hash } = /** @type {HTMLAnchorElement} */ (event.currentTarget);
     dialog.close();
-    await address.visit(hash.slice(PREFIX.length));
+    await history.visit(hash.slice(PREFIX.length));
   };
   const draw = async () => {
     if (scenarios.length === 0) scenarios = [FOUR_PHASES, ...(await session.query('scenarios'))];

@@ -11,8 +11,8 @@ import { buttonById, byId } from '../dom.js';
 const ACROSS_WEIGHT = 6;
 /** Elements that handle keys themselves. */
 const OWN_KEYS = 'input, textarea, select, [contenteditable]';
-/** The handle of the cut keeps the focus after a drag, and needs only these keys. */
-const SLIDER_KEYS = /^(Arrow|Page)/;
+/** A slider keeps the focus after a drag, and needs only these keys. */
+const SLIDER_KEYS = /^(Arrow|Home|End)/;
 /** Shortcuts are disabled while one of these is open. */
 const DIALOGS = 'dialog:modal, :popover-open';
 
@@ -25,6 +25,8 @@ function scrolls() {
  * @param {Session} session
  * @param {{
  *   captions: { move(by: 1 | -1): unknown },
+ *   next: { go(): unknown },
+ *   undo(): unknown,
  *   tools: { toggleCrash(): void },
  *   dock: { open(tab: 'script'): void, toggleEverything(): void },
  *   dialogs: { openGallery(): void, openHelp(): void },
@@ -32,7 +34,10 @@ function scrolls() {
  *   leave(): void,
  * }} parts
  */
-export function wireKeyboard(session, { captions, tools, dock, dialogs, lecture, leave }) {
+export function wireKeyboard(
+  session,
+  { captions, next, undo, tools, dock, dialogs, lecture, leave },
+) {
   const lettersOn = /** @type {HTMLInputElement} */ (byId('keys-on'));
   buttonById('help').addEventListener('click', () => dialogs.openHelp());
   /** @type {Record<string, () => unknown>} */
@@ -40,7 +45,7 @@ export function wireKeyboard(session, { captions, tools, dock, dialogs, lecture,
     ' ': () => session.toggle(),
     ArrowRight: () => (session.store.state.isLecture ? captions.move(1) : session.step(1)),
     ArrowLeft: () => (session.store.state.isLecture ? captions.move(-1) : session.step(-1)),
-    PageDown: () => captions.move(1),
+    PageDown: () => next.go(),
     PageUp: () => captions.move(-1),
     n: () => captions.move(1),
     p: () => captions.move(-1),
@@ -62,12 +67,12 @@ export function wireKeyboard(session, { captions, tools, dock, dialogs, lecture,
     const { target, key } = event;
     const isOurs =
       target instanceof Element &&
-      (!target.closest(OWN_KEYS) || (target.id === 'key' && !SLIDER_KEYS.test(key)));
+      (!target.closest(OWN_KEYS) || (target.matches('[type=range]') && !SLIDER_KEYS.test(key)));
     const isReady = session.store.state.view !== null || key === '?';
     if (!isOurs || !isReady || document.querySelector(DIALOGS)) return;
     if ((event.ctrlKey || event.metaKey) && !event.shiftKey && key === 'z') {
       event.preventDefault();
-      session.undo();
+      undo();
       return;
     }
     if (event.defaultPrevented || event.ctrlKey || event.metaKey || event.altKey) return;

@@ -4,7 +4,7 @@
 import { byId } from '../dom.js';
 import { html, nothing, render } from '../vendor/lit-html.js';
 import { ENDING, FIRST_VIEW, headlineOf } from '../view/headline.js';
-import { FIRST_CHALLENGE, isClassroom } from '../view/next-action.js';
+import { FIRST_CHALLENGE, isClassroom, nextUnitOf } from '../view/next-action.js';
 
 /** @import { Session } from '../session.js' */
 /** @import { Store } from '../state.js' */
@@ -16,13 +16,15 @@ export class LessonLine {
    * @param {Store} store
    * @param {Session} session
    * @param {Address} address
+   * @param {import('./history.js').BrowserHistory} history
    * @param {import('./course.js').Course | null} course
    */
-  constructor(store, session, address, course) {
+  constructor(store, session, address, history, course) {
     this.course = course;
     this.store = store;
     this.session = session;
     this.address = address;
+    this.history = history;
     this.root = byId('lesson-line');
     this.more = /** @type {HTMLDetailsElement} */ (byId('more'));
     /** The lesson that a sentence has led to, and the link to that sentence. */
@@ -68,9 +70,8 @@ export class LessonLine {
     const follow = async (/** @type {MouseEvent} */ event) => {
       if (event.ctrlKey || event.metaKey || event.shiftKey) return;
       event.preventDefault();
-      await this.session.pause();
-      this.origin = { lesson, hash: new URL(await this.address.showNow(true)).hash };
-      await this.address.visit(lesson);
+      this.origin = { lesson, hash: new URL(await this.address.showNow()).hash };
+      await this.history.visit(lesson);
     };
     const [look, text] = isFirst ? ['', `New to Raft? ${title}`] : ['short', 'Why?'];
     return html`<a class=${look} href="#scenario=${lesson}" title=${title} @click=${follow}>${text}</a>`;
@@ -96,7 +97,7 @@ export class LessonLine {
     if (id === 'ending' && lesson && !state.commentary?.lessonSwitch)
       return this.#drawLink('', 'Or split the shard now');
     if (id !== ENDING) return nothing;
-    const next = this.course?.hasBegun && this.course.after('');
+    const next = this.course?.hasBegun && nextUnitOf(state);
     return next
       ? this.#drawLink(next.name, `Next: ${next.chapter.toLowerCase()}`, next.title)
       : this.#drawLink(FIRST_CHALLENGE, 'Your turn: four challenges');
@@ -111,7 +112,7 @@ export class LessonLine {
     const follow = (/** @type {MouseEvent} */ event) => {
       if (event.ctrlKey || event.metaKey || event.shiftKey) return;
       event.preventDefault();
-      this.address.visit(name);
+      this.history.visit(name);
     };
     return html`<a href=${name ? `#scenario=${name}` : '#phases'} title=${title ?? nothing} @click=${follow}>${text}</a>`;
   }
@@ -127,7 +128,7 @@ export class LessonLine {
       await session.startScenario(other);
       return;
     }
-    await session.startScenario(other, { at: { to: 'time', at: view.timeNs + 1 } });
+    await session.startScenario(other, { opening: { at: { to: 'time', at: view.timeNs + 1 } } });
     if (!commentary?.followsLesson)
       store.set({ notice: 'This is the lesson without your changes' });
     if (playing && store.state.isRunningScript) await session.play();

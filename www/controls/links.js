@@ -1,21 +1,23 @@
-// Reads and writes the fragments of links. They name a run and a moment: `#scenario=leader-crash&at=2.4s`, `#phases&steps=120`,
-// `#script=…&steps=120`, or `#…&steps=120&on=node:2`. Here `…` is the deflated text of a script, or the recording of a run that somebody has
-// changed. A recording names the engine that made it; other links name it as `v`.
+// Reads and writes the fragments of links. They name a run and a moment: `#scenario=leader-crash&at=2.4s`,
+// `#phases&steps=120&on=node:2`, `#script=…`, or just `#…`. Here `…` is the deflated text of a script, or that of a run with its
+// bookmark. Such a run names the engine that made it; other links name it as `v`.
 
-/** @import { SeekTarget } from '../types.d.ts' */
+/** @import { Bookmark, Opening, SeekTarget } from '../types.d.ts' */
 
 /** The maximum length of a link. A recording of commands is far shorter. */
 const HASH_MAX = 200_000;
 /** The longest recording that the engine reads. A short link may inflate to more. */
 const RECORDING_MAX = 16 << 20;
 /** Any fragment that does not match this begins with a recording. */
-const WITHOUT_RECORDING = /^#(phases&|(scenario|script|steps|at)=.)/;
+const WITHOUT_RECORDING = /^#(phases(&|$)|(scenario|script|steps|at)=.)/;
+/** The parameter for each field of a bookmark, in a link that has only the name of its run. */
+const TEXTS = /** @type {const} */ ({ selection: 'on', sentence: 'sentence' });
+const NUMBERS = /** @type {const} */ ({ guess: 'guess', cutKey: 'cut', waitingSinceNs: 'waiting' });
 /** The time units of a link, in nanoseconds. The default is seconds. */
 const UNITS = { '': 1e9, s: 1e9, ms: 1e6 };
 
 /**
- * Parses a URL. `scenario` is '' for the four phases. `script` is a packed script, and `file` the URL of a script. `on`
- * names the selection.
+ * Parses a URL. `scenario` is '' for the four phases. `script` is a packed script, and `file` the URL of a script.
  * @param {{ hash: string, search: string }} address
  */
 export function readAddress({ hash, search }) {
@@ -31,23 +33,53 @@ export function readAddress({ hash, search }) {
     scenario: recording || script ? '' : scenario,
     script,
     file: recording || script || scenario ? '' : (query.get('script') ?? ''),
-    steps: fragment.get('steps') ?? '',
-    at: fragment.get('at') ?? '',
-    on: fragment.get('on') ?? 'none:0',
     engine: fragment.get('v') ?? '',
   };
 }
 
 /**
- * The moment that a link names by its step or its time; `null` if it names none.
- * @param {{ steps: string, at: string }} moment
- * @returns {SeekTarget | null}
+ * The parameters that `openingOf` reads.
+ * @param {Bookmark} bookmark
+ */
+export function describeBookmark({ at, reader }) {
+  const parameters = [`moment=${at.timeNs}-${at.fired}-${at.commands}`];
+  for (const [field, name] of Object.entries({ ...TEXTS, ...NUMBERS })) {
+    const value = reader[/** @type {keyof typeof reader} */ (field)];
+    if (value !== null) parameters.push(`${name}=${value}`);
+  }
+  return parameters.join('&');
+}
+
+/**
+ * Where a link opens its run.
+ * @param {string} hash
+ * @returns {Opening}
  * @throws {Error} with a message for the user, if it cannot be read
  */
-export function momentOf({ steps, at }) {
-  const step = Number.parseInt(steps, 10);
-  if (step >= 0) return { to: 'steps', at: step };
-  return at ? { to: 'time', at: nanoseconds(at) } : null;
+export function openingOf(hash) {
+  const fragment = new URLSearchParams(hash.slice(1));
+  const numberOf = (/** @type {string} */ name) =>
+    /^\d{1,15}$/.test(fragment.get(name) ?? '') ? Number(fragment.get(name)) : null;
+  const reader = Object.fromEntries([
+    ...Object.entries(TEXTS).map(([field, name]) => [field, fragment.get(name)]),
+    ...Object.entries(NUMBERS).map(([field, name]) => [field, numberOf(name)]),
+  ]);
+  return { at: targetOf(fragment), reader };
+}
+
+/**
+ * @param {URLSearchParams} fragment
+ * @returns {SeekTarget | null}
+ */
+function targetOf(fragment) {
+  const steps = Number.parseInt(fragment.get('steps') ?? '', 10);
+  if (steps >= 0) return { to: 'steps', at: steps };
+  const [at, moment] = [fragment.get('at'), fragment.get('moment')];
+  if (at) return { to: 'time', at: nanoseconds(at) };
+  if (!moment) return null;
+  if (!/^\d+-\d+-\d+$/.test(moment)) throw new Error('The moment in this link is damaged.');
+  const [timeNs = 0, fired = 0, commands = 0] = moment.split('-').map(Number);
+  return { to: 'moment', at: { timeNs, fired, commands, steps: 0, event: 0 } };
 }
 
 /**

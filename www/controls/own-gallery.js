@@ -2,8 +2,9 @@
 
 import { sentenceOf } from '../format.js';
 import { html, nothing } from '../vendor/lit-html.js';
+import { showScript } from './editor.js';
 import { deleteScenario, ownScenarios, saveScenario } from './own-scenarios.js';
-import { openScript, scriptHash, showScript } from './script-links.js';
+import { openScript, scriptHash } from './script-links.js';
 
 /** @import { Session } from '../session.js' */
 /** @import { Store } from '../state.js' */

@@ -6,7 +6,7 @@ import { sentenceOf } from '../format.js';
 import { nanoseconds } from './links.js';
 
 /** @import { Session } from '../session.js' */
-/** @import { CaptionSteps } from './captions.js' */
+/** @import { Next } from './next.js' */
 /** @import { Store } from '../state.js' */
 /** @import { State } from '../types.d.ts' */
 
@@ -14,19 +14,20 @@ export class ParentPage {
   /**
    * @param {Store} store
    * @param {Session} session
-   * @param {CaptionSteps} captions
+   * @param {Next} next
    * @param {string} origin
    */
-  constructor(store, session, captions, origin) {
+  constructor(store, session, next, origin) {
     this.store = store;
     this.session = session;
-    this.captions = captions;
+    this.next = next;
     this.origin = origin;
     /** The last message sent of each type. */
     /** @type {Map<string, string>} */
     this.sent = new Map();
-    addEventListener('message', (event) => {
-      if (event.source === parent && event.origin === origin) this.#receive(event.data);
+    let queue = Promise.resolve();
+    addEventListener('message', ({ source, origin: sender, data }) => {
+      if (source === parent && sender === origin) queue = queue.then(() => this.#receive(data));
     });
   }
 
@@ -58,12 +59,17 @@ export class ParentPage {
   }
 
   /** @param {unknown} message */
-  #receive(message) {
+  async #receive(message) {
     const { shardscope: name, at } = /** @type {{ shardscope?: unknown, at?: unknown }} */ (
       message ?? {}
     );
-    if (name === 'next') this.#next();
-    else this.captions.cancel();
+    if (name === 'next') {
+      await this.next.finish();
+      this.next.go();
+      return;
+    }
+    // A move between sentences would go on after a pause or a seek.
+    this.next.captions.cancel();
     if (name === 'play') this.session.play();
     if (name === 'pause') this.session.pause();
     if (name !== 'seek') return;
@@ -72,10 +78,5 @@ export class ParentPage {
     } catch (error) {
       this.store.set({ problem: sentenceOf(error) });
     }
-  }
-
-  /** Plays the next phase, or goes to a scenario's next caption. */
-  #next() {
-    return this.store.state.view?.scenario ? this.captions.move(1) : this.session.nextPhase();
   }
 }

@@ -9,50 +9,25 @@ import { nextAction } from '../view/next-action.js';
 /** @import { Store } from '../state.js' */
 
 /** How many steps each key moves the slider. */
-const KEY_STEPS = {
-  ArrowLeft: -1,
-  ArrowDown: -1,
-  ArrowRight: 1,
-  ArrowUp: 1,
-  PageDown: -10,
-  PageUp: 10,
-};
+const KEY_STEPS = { ArrowLeft: -1, ArrowDown: -1, ArrowRight: 1, ArrowUp: 1 };
 /** The smallest step: about two hops of a message. */
 const STEP_MIN_NS = 6e6;
 
 /**
  * @param {Store} store
  * @param {Session} session
- * @param {{ openGallery(): void }} dialogs
- * @param {import('./address.js').Address} address
+ * @param {import('./next.js').Next} next
+ * @param {() => unknown} undo
  */
-export function wirePlayback(store, session, dialogs, address) {
-  const next = buttonById('next');
+export function wirePlayback(store, session, next, undo) {
   let hasSkipped = false;
-  next.addEventListener('click', async (event) => {
-    const { command, scenario, plays, skips, answers, opensGallery, calls } = nextAction(
-      store.state,
-    );
+  buttonById('next').addEventListener('click', ({ detail }) => {
+    const { skips, steps } = nextAction(store.state);
+    const repeats = Boolean(skips || steps);
     // The second click of a double click is ignored, because the button has another label by then. Only skips repeat.
-    if (event.detail > 0 && event.detail % 2 === 0 && !(skips && hasSkipped)) return undefined;
-    if (next.ariaDisabled === 'true') return undefined;
-    hasSkipped = Boolean(skips);
-    if (skips) return session.skipSentence();
-    if (calls) return session[calls]();
-    if (plays) return session.toggle();
-    if (answers) return session.playToAnswer();
-    if (command?.type === 'move' && !store.state.view?.phase.running)
-      return session.submitAndAnswer(command);
-    if (opensGallery) return dialogs.openGallery();
-    // Both runs of a lesson share one entry of the browser's history.
-    if (scenario && scenario === store.state.commentary?.lessonSwitch?.other)
-      return session.startScenario(scenario);
-    if (scenario !== undefined) return address.visit(scenario);
-    const { view, isRunningScript } = store.state;
-    if (!view?.phase.running) return command ? session.submitAndShow(command) : session.nextPhase();
-    // Continue the running phase. The command may complete it at once, and the next phase must not start then.
-    if (command) await session.submit(command);
-    return isRunningScript ? session.play() : session.runToPhase(view.phase.running);
+    if (detail > 0 && detail % 2 === 0 && !(repeats && hasSkipped)) return;
+    hasSkipped = repeats;
+    next.go();
   });
   [...byId('phases').querySelectorAll('button')].forEach((button, i) => {
     button.addEventListener('click', () => session.runToPhase(i + 1));
@@ -61,7 +36,7 @@ export function wirePlayback(store, session, dialogs, address) {
   buttonById('step-forward').addEventListener('click', () => session.step(1));
   buttonById('step-back').addEventListener('click', () => session.step(-1));
   buttonById('reset').addEventListener('click', () => session.restart());
-  buttonById('undo').addEventListener('click', () => session.undo());
+  buttonById('undo').addEventListener('click', undo);
   const cursor = /** @type {HTMLInputElement} */ (byId('cursor'));
   // The browser's own steps are too small, and stop at the edges of the visible timeline. Here, an arrow key moves by 1
   // % of the visible span, and Home and End go to the ends of the run.

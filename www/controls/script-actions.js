@@ -1,7 +1,8 @@
 // Saves a script as a scenario, or shares it as a link or a file.
 
 import { copy } from '../clipboard.js';
-import { buttonById, byId } from '../dom.js';
+import { buttonById } from '../dom.js';
+import { editor, preludeOfTry } from './editor.js';
 import { save } from './files.js';
 import { ownScenarios, saveScenario } from './own-scenarios.js';
 import { orShowMistake } from './script.js';
@@ -15,11 +16,8 @@ import { scriptHash } from './script-links.js';
  * @param {Session} session
  */
 export function wireScriptActions(store, session) {
-  const text = /** @type {HTMLTextAreaElement} */ (byId('script-text'));
-  /**
-   * The script, plus the options of this run that it depends on, so that it gives the same run everywhere.
-   */
-  const complete = () => session.query('completeScript', text.value);
+  /** The script with the options and the earlier commands that it depends on, so that it gives the same run everywhere. */
+  const complete = () => session.query('completeScript', editor.value, preludeOfTry());
   /** The title of the saved scenario that the next click replaces. */
   let replaced = '';
   const saveAsScenario = async () => {
@@ -49,13 +47,13 @@ export function wireScriptActions(store, session) {
     store.set({ notice: 'Link copied: it runs this script' });
   };
   const saveAsFile = async () => {
-    const title = await session.query('scriptTitle', text.value).catch(() => '');
+    const title = await session.query('scriptTitle', editor.value).catch(() => '');
     const name = title
       .toLowerCase()
       .replace(/[^\p{L}\p{N}]+/gu, '-')
       .replace(/^-|-$/g, '');
     // A script with a mistake is saved as it is.
-    const script = await complete().catch(() => text.value);
+    const script = await complete().catch(() => editor.value);
     save(new Blob([script]), `${name || 'script'}.txt`);
   };
   buttonById('script-save').addEventListener('click', () =>

@@ -1,11 +1,11 @@
 // Scripts in URLs: `#script=…` holds the deflated text, and `?script=URL` names a file. Only the engine's own parser
 // reads a script; it is never evaluated as code.
 
-import { byId } from '../dom.js';
+import { showScript } from './editor.js';
 import { pack, unpack } from './links.js';
 
 /** @import { Session } from '../session.js' */
-/** @import { SeekTarget } from '../types.d.ts' */
+/** @typedef {Parameters<Session['startScript']>[2]} StartOptions */
 
 /** The maximum length of a script, in characters. It is enough for a thousand lines. */
 const SCRIPT_MAX = 100_000;
@@ -21,26 +21,17 @@ export async function scriptHash(script) {
 }
 
 /**
- * Shows a script in the Script tab.
- * @param {string} script
- */
-export function showScript(script) {
-  const editor = /** @type {HTMLTextAreaElement} */ (byId('script-text'));
-  editor.value = script;
-}
-
-/**
  * Runs a script from the start of a run, and shows it in the Script tab.
  * @param {Session} session
  * @param {string} script
  * @param {string} [file] the address of its file
- * @param {SeekTarget | null} [at] the moment to show; otherwise it is played
+ * @param {StartOptions} [options]
  * @throws {Error} with line and reason if it has a mistake; the run then does not change
  */
-export async function openScript(session, script, file = '', at = null) {
+export async function openScript(session, script, file = '', options = {}) {
   if (script.length > SCRIPT_MAX) throw new Error('This script is too long: the limit is 100 KB.');
   showScript(script);
-  await session.startScript(script, file ? `?${file}` : await pack(script), at);
+  await session.startScript(script, file ? `?${file}` : await pack(script), options);
 }
 
 /**
@@ -48,15 +39,15 @@ export async function openScript(session, script, file = '', at = null) {
  * @param {Session} session
  * @param {string} packed the script itself, or ''
  * @param {string} file the address of its file
- * @param {SeekTarget | null} at
+ * @param {StartOptions} options
  * @throws {Error} with a message for the user, if it cannot be opened
  */
-export async function openLinkedScript(session, packed, file, at) {
-  if (!packed) return openScript(session, await fetchScript(file), file, at);
+export async function openLinkedScript(session, packed, file, options) {
+  if (!packed) return openScript(session, await fetchScript(file), file, options);
   const script = await unpack(packed).catch(() => {
     throw new Error('The script in this link is damaged: it cannot be opened.');
   });
-  return openScript(session, script, '', at);
+  return openScript(session, script, '', options);
 }
 
 /**

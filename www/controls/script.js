@@ -4,6 +4,8 @@ import { buttonById, byId, setText } from '../dom.js';
 import { isOwnApplication } from '../engine/embedded.js';
 import { sentenceOf } from '../format.js';
 import { html, render } from '../vendor/lit-html.js';
+import { isClassroom } from '../view/next-action.js';
+import { editor, noteTry, showScript, wireEditor } from './editor.js';
 
 /** @import { Session } from '../session.js' */
 /** @import { CommandReference, State } from '../types.d.ts' */
@@ -25,7 +27,7 @@ const OWN_EXAMPLE = EXAMPLE.replace('**shard_a** loses', '**the group** loses')
 
 function clearProblem() {
   setText(byId('script-problem'), '');
-  byId('script-text').removeAttribute('aria-invalid');
+  editor.removeAttribute('aria-invalid');
 }
 
 /**
@@ -35,7 +37,6 @@ function clearProblem() {
  * @param {() => unknown} work
  */
 export async function orShowMistake(session, failed, work, fromStart = true) {
-  const text = /** @type {HTMLTextAreaElement} */ (byId('script-text'));
   clearProblem();
   try {
     await work();
@@ -43,29 +44,26 @@ export async function orShowMistake(session, failed, work, fromStart = true) {
     const reason = sentenceOf(error).replace(/\.$/, '');
     const sentence = reason.charAt(0).toUpperCase() + reason.slice(1).replace(/[^.?]$/, '$&.');
     setText(byId('script-problem'), `${failed} ${sentence}`);
-    text.setAttribute('aria-invalid', 'true');
-    selectLine(
-      text,
-      (await session.query('lineOfMistake', text.value, fromStart).catch(() => 0)) ?? 0,
-    );
+    editor.setAttribute('aria-invalid', 'true');
+    const line = await session.query('lineOfMistake', editor.value, fromStart).catch(() => 0);
+    selectLine(line ?? 0);
   }
 }
 
 /** @param {Session} session */
 export function wireScript(session) {
-  const text = /** @type {HTMLTextAreaElement} */ (byId('script-text'));
   /** The run to which the displayed error belongs. */
   let run = 0;
-  // After a reload, the browser restores what was typed.
-  text.value ||= isOwnApplication() ? OWN_EXAMPLE : EXAMPLE;
+  wireEditor(isOwnApplication() ? OWN_EXAMPLE : EXAMPLE);
+  const runScript = async (/** @type {boolean} */ fromStart) => {
+    // The new run is no classroom, so the script itself must prepare one.
+    if (fromStart && isClassroom(session.store.state))
+      editor.value = await session.query('completeScript', editor.value, null);
+    noteTry(await session.runScript(editor.value, fromStart));
+  };
   const start = (/** @type {boolean} */ fromStart) =>
-    orShowMistake(
-      session,
-      'Nothing was run.',
-      () => session.runScript(text.value, fromStart),
-      fromStart,
-    );
-  text.addEventListener('input', () => text.removeAttribute('aria-invalid'));
+    orShowMistake(session, 'Nothing was run.', () => runScript(fromStart), fromStart);
+  editor.addEventListener('input', () => editor.removeAttribute('aria-invalid'));
   buttonById('script-run').addEventListener('click', () => start(false));
   buttonById('script-restart').addEventListener('click', () => start(true));
   /** The generated script of the run. Until the user edits it, new commands are appended. */
@@ -74,14 +72,14 @@ export function wireScript(session) {
   const write = async () => {
     commandsWritten = session.store.state.commandCount;
     written = (await session.query('script')) || '# Nothing was done yet.\n';
-    text.value = written;
+    showScript(written);
   };
   buttonById('script-of-run').addEventListener('click', async () => {
     await write();
     clearProblem();
   });
   const examples = /** @type {HTMLSelectElement} */ (byId('script-examples'));
-  const insertExample = () => insertLine(text, examples.value);
+  const insertExample = () => insertLine(examples.value);
   buttonById('script-insert').addEventListener('click', insertExample);
   examples.addEventListener('dblclick', insertExample);
   let hasExamples = false;
@@ -93,7 +91,7 @@ export function wireScript(session) {
       if (tab !== 'script') return;
       if (!hasExamples) session.query('commandReference').then((all) => fill(examples, all));
       hasExamples = true;
-      if (text.value === written && commandCount !== commandsWritten) write();
+      if (editor.value === written && commandCount !== commandsWritten) write();
     },
   };
 }
@@ -113,29 +111,27 @@ function fill(list, commands) {
 
 /**
  * Inserts a line at the cursor, or after the line that it is in.
- * @param {HTMLTextAreaElement} text
  * @param {string} line
  */
-function insertLine(text, line) {
+function insertLine(line) {
   if (!line) return;
-  text.focus();
-  const { value, selectionStart: at } = text;
+  editor.focus();
+  const { value, selectionStart: at } = editor;
   const isAtStart = at === 0 || value[at - 1] === '\n';
   const end = isAtStart ? at : value.indexOf('\n', at) + 1 || value.length;
   const isOpen = end > 0 && value[end - 1] !== '\n';
-  text.setSelectionRange(end, end);
-  text.setRangeText(`${isOpen ? '\n' : ''}${line}\n`, end, end, 'end');
-  text.dispatchEvent(new Event('input', { bubbles: true }));
+  editor.setSelectionRange(end, end);
+  editor.setRangeText(`${isOpen ? '\n' : ''}${line}\n`, end, end, 'end');
+  editor.dispatchEvent(new Event('input', { bubbles: true }));
 }
 
 /**
- * @param {HTMLTextAreaElement} text
  * @param {number} line from 1
  */
-function selectLine(text, line) {
+function selectLine(line) {
   if (line < 1) return;
-  const lines = text.value.split('\n');
+  const lines = editor.value.split('\n');
   const start = lines.slice(0, line - 1).reduce((sum, before) => sum + before.length + 1, 0);
-  text.focus();
-  text.setSelectionRange(start, start + (lines[line - 1]?.length ?? 0));
+  editor.focus();
+  editor.setSelectionRange(start, start + (lines[line - 1]?.length ?? 0));
 }

@@ -14,9 +14,10 @@ const NOT_COPIED = 'The browser does not allow this page to copy';
 
 /**
  * @param {Store} store
+ * @param {import('../session.js').Session} session
  * @param {Address} address
  */
-export function createShareSheet(store, address) {
+export function createShareSheet(store, session, address) {
   return {
     async open() {
       if (isOwnApplication()) {
@@ -26,10 +27,9 @@ export function createShareSheet(store, address) {
           byId('share-link'),
         );
         byId('share-dialog').showPopover();
+        await session.pause();
         return;
       }
-      // The link is for this moment.
-      store.set({ isWaiting: false });
       const made = address.showNow();
       const isCopied = await copy(made);
       const link = await made;

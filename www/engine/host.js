@@ -1,6 +1,8 @@
 // The calls that the page can make to the worker: the methods of `EngineHost`, and the methods of the engine in `QUERIES`. types.d.ts
 // derives the types of client.js from both. Used by worker.js.
 
+import { clock } from '../format.js';
+import { ChallengeTest } from './challenge.js';
 import { send } from './messages.js';
 import { loadEngine } from './module.js';
 import { Player } from './player.js';
@@ -9,7 +11,7 @@ import { Run } from './run.js';
 import { required } from './source.js';
 import { NO_STOPS } from './stops.js';
 
-/** @import { Command, Evidence, Load, PlaybackEnd, SeekTarget, Report } from '../types.d.ts' */
+/** @import { Command, Load, Moment, Opening, PlaybackEnd, SeekTarget, Report } from '../types.d.ts' */
 /** @import { EngineSource } from './module.js' */
 
 /** The methods that the page calls directly, by the part of a source that has them. None of them changes the run. */
@@ -38,10 +40,11 @@ export const QUERIES = /** @type {const} */ ({
     'measureWithSeed',
     'outcomeWithSeed',
     'replayStatistics',
-    'save',
     'script',
     'scriptTitle',
+    'scriptToHere',
     'settings',
+    'sharedText',
     'startCauseSearch',
     'startDecisionSearch',
     'summarizeReplays',
@@ -72,15 +75,13 @@ export class EngineHost {
    * @param {string} seed
    * @param {string | null} scenario
    * @param {number | null} shards
-   * @param {SeekTarget | null} at the moment to go to
+   * @param {Opening} opening
    */
-  async start(seed, scenario, shards, at) {
-    const { run, reporter } = this.#begin(() =>
-      this.#source.playback.start({ seed, scenario, shards }),
-    );
+  async start(seed, scenario, shards, opening) {
+    const { run } = this.#begin(() => this.#source.playback.start({ seed, scenario, shards }));
     run.showFirstView();
-    for (const target of at ? [at] : (this.#source.opening?.() ?? [])) await run.seek(target);
-    return reporter.reportBranch();
+    if (!opening.at) for (const target of this.#source.opening?.() ?? []) await run.seek(target);
+    return this.#goTo(opening);
   }
 
   /** @param {Load} load */
@@ -90,48 +91,50 @@ export class EngineHost {
     return reporter.reportBranch();
   }
 
-  /**
-   * Runs a check of the challenge from this moment, and then returns to it.
-   * @param {number} index
-   */
-  checkChallenge(index) {
-    return this.#inCopy(() => this.#engine.checkChallenge(index));
+  /** Tests the end of this branch against the goal of its challenge. */
+  async testChallenge() {
+    const { run, reporter } = this.#now;
+    await run.test?.leave();
+    await this.#test(null, () => send({ type: 'seeking', timeNs: 0, report: reporter.report() }));
+    return reporter.reportBranch();
   }
 
   /**
-   * @template T
-   * @param {() => T} work
+   * @param {Moment | null} at `null` for the end of the branch
+   * @param {() => void} showProgress
    */
-  #inCopy(work) {
+  async #test(at, showProgress) {
     const { run } = this.#now;
-    run.keep();
+    await run.seek(at ? { to: 'moment', at } : run.playback.head(null));
+    run.test = new ChallengeTest(run, this.#engine);
     try {
-      return work();
-    } finally {
-      run.restoreKept();
-      run.dropKept();
+      await run.test.check(showProgress);
+    } catch (error) {
+      [run.test, run.reading.test] = [null, null];
+      throw error;
     }
   }
 
-  /**
-   * Goes to the moment at which a check has failed. A crash by the check gets a branch of its own.
-   * @param {number} index
-   * @param {Evidence} evidence
-   */
-  async showFailure(index, evidence) {
-    if (evidence.kind === 'past') return this.seek(evidence.ns, false);
+  /** Returns from the crash that a test has shown to the reader's own cluster. */
+  async leaveTest() {
     const { run, reporter } = this.#now;
-    // The run must not advance, or the next test would measure other seconds.
-    if (evidence.kind === 'present') return reporter.report();
-    this.#engine.branchWithoutRest();
-    run.isChanged = true;
-    this.#engine.checkChallenge(index);
-    run.refresh();
-    const down = run.view().nodes.filter(({ status }) => status === 'down');
-    this.#engine.renameBranch(
-      this.#currentBranch,
-      `test: crash ${down.map(({ name }) => name).join(', ')}`,
-    );
+    await run.test?.leave();
+    return reporter.reportBranch();
+  }
+
+  /**
+   * Goes to where a reader was in a run that has just begun.
+   * @param {Opening} opening
+   */
+  async #goTo({ at, reader = {} }) {
+    const { run, reporter } = this.#now;
+    if (reader.testedAt && run.commentary()?.challenge) {
+      await this.#test(reader.testedAt, () => {});
+      if (!reader.isInTest) await run.test?.leave();
+    }
+    if (at) await run.seek(at);
+    run.reading.waitingSinceNs = reader.waitingSinceNs ?? null;
+    run.openingEndNs ??= reader.openingEndNs ?? null;
     return reporter.reportBranch();
   }
 
@@ -140,27 +143,11 @@ export class EngineHost {
    * @param {string} seed
    * @param {number | null} shards
    * @param {string} script
-   * @param {SeekTarget | null} at the moment to go to
+   * @param {Opening} opening
    */
-  async startScript(seed, shards, script, at) {
-    const options = { seed, scenario: null, shards };
-    const { run, reporter } = this.#begin(() => this.#simulator.startScript(options, script));
-    if (at) await run.seek(at);
-    return reporter.reportBranch();
-  }
-
-  /**
-   * Opens a run that `save` returned, at the moment at which it was saved or at a later step.
-   * @param {string} saved
-   * @param {number} steps
-   */
-  async reopen(saved, steps) {
-    /** @type {SeekTarget[]} */
-    const targets = [];
-    const { run, reporter } = this.#begin(() => targets.push(this.#simulator.reopen(saved)));
-    for (const target of targets) await run.seek(target);
-    if (steps > run.position.steps) await run.seek({ to: 'steps', at: steps });
-    return reporter.reportBranch();
+  startScript(seed, shards, script, opening) {
+    this.#begin(() => this.#simulator.startScript({ seed, scenario: null, shards }, script));
+    return this.#goTo(opening);
   }
 
   /** Starts the same run again. */
@@ -181,27 +168,28 @@ export class EngineHost {
       await this.#now.run.catchUp();
       this.#simulator.runScript(text);
     }
-    const { run, player, reporter } = this.#now;
-    run.isChanged = true;
+    const { run, reporter } = this.#now;
     run.refresh();
-    player.scriptFromNs = run.position.timeNs;
     return reporter.reportBranch();
   }
 
   /**
-   * Opens a recording at its end or at another moment. If that fails, the current run stays.
-   * @param {string} recording
-   * @param {SeekTarget | null} at
+   * Opens a saved, a shared or a recorded run. If that fails, the current run stays.
+   * @param {string} text
+   * @param {Opening | null} wanted `null` for the bookmark in the text, or else its end
    */
-  async openRecording(recording, at) {
+  async openRecording(text, wanted) {
     const before = this.#current;
     before?.run.keep();
     try {
-      const { run, reporter } = this.#begin(() => this.#simulator.openRecording(recording));
+      let opening = wanted ?? { at: null };
+      const { run } = this.#begin(() => {
+        const bookmark = this.#simulator.openRecording(text);
+        if (bookmark && !wanted) opening = { ...bookmark, at: { to: 'moment', at: bookmark.at } };
+      });
       await run.seek(run.playback.head(null));
       const { divergedNs } = run.position;
-      if (at) await run.seek(at);
-      return { report: reporter.reportBranch(), divergedNs };
+      return { report: await this.#goTo(opening), reader: opening.reader, divergedNs };
     } catch (error) {
       if (before && !(error instanceof WebAssembly.RuntimeError)) {
         before.player.pause();
@@ -237,7 +225,6 @@ export class EngineHost {
     await run.seek({ to: 'steps', at: steps }, branch);
     await run.catchUp();
     this.#simulator.continueWithSeed(plan, seedOffset);
-    run.isChanged = true;
     run.refresh();
     await run.finishReplay();
     return reporter.reportBranch();
@@ -247,7 +234,7 @@ export class EngineHost {
   replaySource() {
     const plan = this.#simulator.replayPlan();
     const experiments = this.#simulator.experiments(plan);
-    return { recording: this.recording(), plan, experiments, branch: this.#currentBranch };
+    return { recording: this.recording(), plan, experiments, branch: this.#now.run.branch };
   }
 
   /**
@@ -305,8 +292,9 @@ export class EngineHost {
    * @param {number} limitNs
    */
   poll(speed, stopsAtEvents, limitNs) {
-    this.#now.player.poll(speed, stopsAtEvents, limitNs);
-    return this.#now.reporter.report();
+    const { player, reporter } = this.#now;
+    player.poll(speed, stopsAtEvents, limitNs);
+    return reporter.report(player.isPlaying);
   }
 
   skipSentence() {
@@ -316,13 +304,7 @@ export class EngineHost {
   /** @param {number} byNs how far the run advances while the page waits for a click */
   serve(byNs) {
     this.#now.run.serve(byNs);
-    return this.#now.reporter.report();
-  }
-
-  /** @param {{ hasPassed: boolean | null, text: string } | null} result of a challenge's test, for this moment */
-  showTest(result) {
-    this.#now.run.showTest(result);
-    return this.#now.reporter.report();
+    return this.#now.reporter.report(true);
   }
 
   /** @param {boolean} on whether the view contains the logs: with many shards, they are most of it */
@@ -339,22 +321,28 @@ export class EngineHost {
     const { followsLesson, hasClassroomTools } = run.commentary() ?? {};
     // The rest of a lesson under load would change a layout that no longer exists.
     const endsLesson = followsLesson && !hasClassroomTools && run.position.isRunningScript;
-    if (command.type === 'elect') this.#outlastLeases(command.shard);
+    if (command.type === 'elect') this.#outlastLeases(command);
     run.submit(command);
-    if (endsLesson) return this.runScript('wait 0 ms', false);
+    if (endsLesson) {
+      this.#simulator.runScript('');
+      run.advance({ to: 'moment', at: run.moment }, NO_STOPS, Number.POSITIVE_INFINITY);
+    }
     return opensBranch ? reporter.reportBranch() : reporter.report();
   }
 
   /**
    * Lets the time pass that a real timeout would take, so that no voter still waits for a lost leader.
-   * @param {number} shard
+   * @param {{ shard: number, node: number }} election
    */
-  #outlastLeases(shard) {
+  #outlastLeases({ shard, node }) {
     const { run } = this.#now;
     const { timeNs, isInPast, isRunningScript } = run.position;
     const waitNs = isRunningScript ? 0 : this.#source.wasm?.engine.nsUntilElection(shard);
     if (!waitNs) return;
-    if (isInPast) this.#engine.branchWithoutRest();
+    if (isInPast) {
+      this.#engine.branchWithoutRest();
+      this.#engine.renameBranch(run.branch, `Time out n${node} (${clock(timeNs)})`);
+    }
     run.advance({ to: 'time', at: timeNs + waitNs }, NO_STOPS, Number.POSITIVE_INFINITY);
   }
 
@@ -367,14 +355,14 @@ export class EngineHost {
       `${run.commentary()?.holdsTimers ? 'release_timers' : ''}\nhold_timers`,
       false,
     );
-    if (isInPast) this.#engine.renameBranch(this.#currentBranch, 'Your own run');
+    if (isInPast) this.#engine.renameBranch(run.branch, 'Your own run');
     run.advance({ to: 'time', at: run.position.timeNs + 1 }, NO_STOPS, Number.POSITIVE_INFINITY);
     return reporter.reportBranch();
   }
 
   /** Both runs of the lesson need memory, which must not stay in later keyframes. */
   lessonEndings() {
-    return this.#inCopy(() => this.#engine.lessonEndings());
+    return this.#now.run.inCopy(() => this.#engine.lessonEndings());
   }
 
   stepForward() {
@@ -453,11 +441,6 @@ export class EngineHost {
     return this.#simulator.recording(false);
   }
 
-  /** The recording of the whole branch; '' if the user has not changed the run, so that its options reproduce it. */
-  recordingOfChanges() {
-    return this.#now.run.isChanged ? this.recording() : '';
-  }
-
   /**
    * Answers a call of the page.
    * @param {string} name
@@ -526,10 +509,6 @@ export class EngineHost {
     return required(this.#source, 'wasm').engine;
   }
 
-  get #currentBranch() {
-    return this.#source.playback.branches().find(({ current }) => current)?.id ?? 0;
-  }
-
   get #simulator() {
     return required(this.#source, 'simulator');
   }
@@ -551,7 +530,7 @@ export class EngineHost {
   async #seek(target) {
     const { run, reporter } = this.#now;
     await run.seek(target, null, () =>
-      send({ type: 'seeking', timeNs: run.position.timeNs, report: reporter.report() }),
+      send({ type: 'seeking', timeNs: run.position.timeNs, report: reporter.report(true) }),
     );
     return reporter.report();
   }

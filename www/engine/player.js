@@ -48,9 +48,6 @@ export class Player {
     this.mayAwaitReader = false;
     /** Whether the run has stopped at an event since the last poll. */
     this.hasUnseenEvent = false;
-    /** Where the run was when it began to play, and when the last script was started. */
-    this.playedFromNs = -1;
-    this.scriptFromNs = 0;
     /** The virtual time at which the run stops, after the last phase or a sentence; 0 if it does not. */
     this.endNs = 0;
     /** Virtual seconds per real second. */
@@ -87,7 +84,6 @@ export class Player {
     if (!this.isPlaying) {
       this.lastSliceMs = performance.now();
       this.owedNs = 0;
-      this.playedFromNs = this.run.position.timeNs;
       this.awaited = this.#decisiveSentence() || this.awaited;
     }
     [this.skip.untilNs, this.ahead.headline] = [0, ''];
@@ -243,11 +239,9 @@ export class Player {
 
   #stopIfDone() {
     const { stop, timeNs } = this.run.position;
-    // The user went back to the end of a script, and resumed from there.
-    const isOldScript = timeNs === this.playedFromNs && timeNs !== this.scriptFromNs;
     // The user does not see the first phase as a script, so Play continues after it, as after the other phases.
-    const isFirstPhase = timeNs === this.run.hotShardNs && !this.stopsAtPhaseEnd;
-    if (stop === 'scriptEnd' && (isOldScript || isFirstPhase)) return;
+    const isFirstPhase = timeNs === this.run.openingEndNs && !this.stopsAtPhaseEnd;
+    if (stop === 'scriptEnd' && isFirstPhase) return;
     if (stop === 'phaseEnd' || stop === 'scriptEnd' || stop === 'filmEnd') this.isPlaying = false;
     // Without a rule, the checkers object long before a client notices anything.
     if (stop === 'violation' && !this.run.commentary()?.ruleOff) this.isPlaying = false;

@@ -38,6 +38,8 @@ const CALLS = /** @type {const} */ ([
   'startCauseSearch',
   'settings',
   'save',
+  'sharedText',
+  'scriptToHere',
   'renameBranch',
   'removeBranch',
   'compareWithSummary',
@@ -78,7 +80,7 @@ export class RemoteEngine extends FilmEngine {
   simulator() {
     return {
       ...methods(CALLS, this.ask.bind(this)),
-      ...methods(['startScript', 'openRecording', 'reopen', 'startReplay'], this.#begin.bind(this)),
+      ...methods(['startScript', 'openRecording', 'startReplay'], this.#begin.bind(this)),
       ...methods(
         ['submit', 'runScript', 'branchWithoutRest', 'continueWithSeed'],
         this.#change.bind(this),

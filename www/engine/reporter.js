@@ -20,15 +20,18 @@ export class Reporter {
     this.warned = '';
   }
 
-  /** @returns {Report} */
-  report() {
+  /**
+   * @param {boolean} [isProgress] whether only time has passed since the last report
+   * @returns {Report}
+   */
+  report(isProgress = false) {
     const view = this.run.view();
     const isNew = view !== this.sent;
     const sentSeq = this.sent?.eventSeq ?? 0;
     // The page keeps only the latest events, so after a seek back it may lack the earlier ones.
     const since = view.eventSeq < sentSeq ? 0 : sentSeq;
     const events = view.eventSeq > since ? this.run.playback.eventsSince(since) : [];
-    return this.#report(isNew ? view : null, events, null);
+    return this.#report(isNew ? view : null, events, null, isProgress);
   }
 
   /**
@@ -38,16 +41,17 @@ export class Reporter {
   reportBranch() {
     const view = this.run.view();
     const marks = this.run.playback.marks();
-    return this.#report(view, this.run.playback.eventsSince(0), marks);
+    return this.#report(view, this.run.playback.eventsSince(0), marks, false);
   }
 
   /**
    * @param {Report['view']} view
    * @param {Report['events']} events
    * @param {Report['marks']} marks
+   * @param {boolean} isProgress
    * @returns {Report}
    */
-  #report(view, events, marks) {
+  #report(view, events, marks, isProgress) {
     const { run, player } = this;
     this.sent = view ?? this.sent;
     const warning = view ? run.scriptWarning() : '';
@@ -72,6 +76,8 @@ export class Reporter {
       isRunningScript: run.position.isRunningScript || player.endNs > 0,
       commandCount: run.position.commands,
       scriptError,
+      bookmark: run.bookmark(),
+      ...(isProgress ? {} : { saved: run.save(), verdict: run.test?.verdict() ?? null }),
     };
   }
 }

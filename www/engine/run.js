@@ -7,7 +7,7 @@ import { send, yieldToMessages } from './messages.js';
 import { required } from './source.js';
 import { FIGURES_NS, NO_STOPS } from './stops.js';
 
-/** @import { Command, Commentary, Reading, SeekTarget, StopConditions, View } from '../types.d.ts' */
+/** @import { Bookmark, Command, Commentary, Moment, Reading, SeekTarget, StopConditions, View } from '../types.d.ts' */
 /** @import { Source } from './source.js' */
 
 /** How long a seek works before it handles messages from the page. */
@@ -20,6 +20,8 @@ const LONG_WAY_NS = 3e9;
 const FIRST_LEADERS_NS = 100e6;
 /** How long a replay continues after its last command: see `RUN_ON` in crates/engine/src/replay/plan.rs. */
 const REPLAY_REST_NS = 5e9;
+/** A replay whose script gives no command for this long waits for something that will not come. */
+const REPLAY_PATIENCE_NS = 120e9;
 /** While the page waits for a click, keyframes are this far apart. */
 const SERVED_APART_NS = 200e6;
 /** Later than any event. */
@@ -62,16 +64,58 @@ export class Run {
     /** The recording up to the last command, to reproduce a panic. It includes a command that is being applied. */
     this.recording = wasm?.engine.recording(false) ?? '';
     this.lastCommandMs = 0;
-    /** Whether the user has given a command or run a script since the start. */
-    this.isChanged = false;
-    /** When the page's own script for the first phase ends; -1 if the run has none. */
-    this.hotShardNs = -1;
+    /** When the page's own first script ends; `null` if the run has none. */
+    /** @type {number | null} */
+    this.openingEndNs = null;
+    /** The last test of a challenge. */
+    /** @type {import('./challenge.js').ChallengeTest | null} */
+    this.test = null;
+    /** @type {import('../types.d.ts').State['saved']} */
+    this.saved = null;
     this.isSeeking = false;
     this.isCancelled = false;
     /** The moment of the keyframe `REPLAY_ORIGIN`. */
     /** @type {SeekTarget | null} */
     this.replayOrigin = null;
     this.keyframing?.take();
+  }
+
+  /** @returns {Moment} */
+  get moment() {
+    const { fired, timeNs, commands, steps, event } = this.position;
+    return { fired, timeNs, commands, steps, event };
+  }
+
+  get branch() {
+    return this.playback.branches().find(({ current }) => current)?.id ?? 0;
+  }
+
+  /** Whether the run is on the branch of a test, and not on one of the reader's. */
+  get isInTest() {
+    return typeof this.test?.ownBranch === 'number';
+  }
+
+  /** The reader's branches as text; `null` for a film. */
+  save() {
+    if (this.isInTest || !this.source.simulator) return this.saved;
+    const [text, isUnchanged] = this.source.simulator.save();
+    this.saved = { text, isUnchanged };
+    return this.saved;
+  }
+
+  /**
+   * The bookmark of this moment. The page adds what the reader has selected and answered.
+   * @returns {Bookmark}
+   */
+  bookmark() {
+    const { test, isInTest, openingEndNs } = this;
+    const { waitingSinceNs } = this.reading;
+    const testedAt = test?.isCurrent ? test.at : null;
+    const ofPage = { selection: null, sentence: null, guess: null, cutKey: null };
+    return {
+      at: this.moment,
+      reader: { ...ofPage, waitingSinceNs, openingEndNs, testedAt, isInTest },
+    };
   }
 
   view() {
@@ -131,10 +175,10 @@ export class Run {
       this.keyframing?.takeIfDue(false, 0);
   }
 
-  /** @param {{ hasPassed: boolean | null, text: string } | null} result */
+  /** @param {{ hasPassed: boolean | null, text: string }} result of a test, as the headline of this moment */
   showTest(result) {
     const { digest, timeNs } = this.view();
-    this.reading.test = result && { ...result, digest, timeNs };
+    this.reading.test = { ...result, digest, timeNs };
     this.cachedView = null;
   }
 
@@ -193,7 +237,7 @@ export class Run {
       if (!(error instanceof WebAssembly.RuntimeError)) this.recording = before;
       throw error;
     }
-    [this.isChanged, this.reading.waitingSinceNs] = [true, null];
+    this.reading.waitingSinceNs = null;
     this.refresh();
     this.cachedView = null;
     this.lastCommandMs = performance.now();
@@ -212,7 +256,7 @@ export class Run {
     }
     engine.runScript(opening);
     this.advance({ to: 'time', at: END_NS }, { ...NO_STOPS, atFindings: true }, forever);
-    this.hotShardNs = this.position.timeNs;
+    this.openingEndNs = this.position.timeNs;
     this.advance({ to: 'time', at: this.position.timeNs + FIGURES_NS }, NO_STOPS, forever);
     this.cachedView = null;
     this.keyframing?.take();
@@ -256,8 +300,15 @@ export class Run {
   finishReplay() {
     return this.#whileSeeking(async () => {
       const stops = { ...NO_STOPS, atFindings: true };
-      while (this.position.isRunningScript)
-        await this.#advanceTo({ to: 'time', at: END_NS }, stops);
+      for (
+        let commands = -1;
+        this.position.isRunningScript && this.position.commands > commands;
+      ) {
+        ({ commands } = this.position);
+        const at = this.position.timeNs + REPLAY_PATIENCE_NS;
+        do await this.#advanceTo({ to: 'time', at }, stops);
+        while (this.position.stop === 'violation');
+      }
       await this.#advanceTo({ to: 'time', at: this.position.timeNs + REPLAY_REST_NS });
     });
   }
@@ -276,7 +327,22 @@ export class Run {
     this.replayOrigin = target;
   }
 
-  /** Saves this run while the engine tests it, or tries to open another one. */
+  /**
+   * Runs work that changes the engine, and then returns to this moment.
+   * @template T
+   * @param {() => T} work
+   */
+  inCopy(work) {
+    this.keep();
+    try {
+      return work();
+    } finally {
+      this.restoreKept();
+      this.dropKept();
+    }
+  }
+
+  /** Saves this run while the engine looks ahead, or tries to open another one. */
   keep() {
     this.keyframes?.take(BEFORE_NEXT_RUN);
   }

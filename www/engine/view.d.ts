@@ -7,14 +7,12 @@ export declare class Engine {
   start(options: RunOptions): null;
   /** Replaces the run by a new one that follows a script. */
   startScript(options: RunOptions, script: string): null;
-  /** Replaces the run by a recorded one, at its beginning. */
-  openRecording(recording: string): null;
+  /** Replaces the run by a saved, a shared or a recorded one, at its beginning. Returns its bookmark, if it has one. */
+  openRecording(text: string): Bookmark | null;
   /** Goes back to the beginning of the run and forgets its commands and branches. Runs the script, if there is one. */
   restart(script: string | null): null;
-  /** The run with all its branches as text, for `reopen`. */
-  save(): string;
-  /** Replaces the run by a saved one, at its beginning. Returns the moment at which it was saved. */
-  reopen(saved: string): SeekTarget;
+  /** The run with all its branches as text, and whether it has had no command or script since its start. */
+  save(): [string, boolean];
   /** Replaces the run by a replay with another seed, at its beginning. */
   startReplay(plan: string, seed: string): null;
   /** Carries out a command. In the past, it opens a new branch. */
@@ -47,8 +45,10 @@ export declare class Engine {
   recording(whole: boolean): string;
   /** The run so far as a script. */
   script(): string;
-  /** Adds the option lines that a script needs to give the same run elsewhere. */
-  completeScript(text: string): string;
+  /** A script that leads exactly to this moment, as a prelude for `completeScript`. */
+  scriptToHere(): string;
+  /** Adds what a script needs to give the same run elsewhere: option lines, and the commands before it. */
+  completeScript(text: string, prelude: string | null): string;
   /** The commands of the run so far as a plan that can be replayed with other seeds. */
   replayPlan(): string;
   /** Changes the seed at the current moment, and schedules the rest of a plan. */
@@ -119,6 +119,8 @@ export declare class Engine {
   outcomeFromHere(plan: string, seedOffset: number): ReplayOutcome;
   /** Starts the search for the moment at which this outcome of the run was decided; `null` if the run does not have that outcome. */
   startDecisionSearch(question: Question): DecisionSearch | null;
+  /** The text of a link or a file: the current branch of what `save` has returned, and a bookmark. */
+  sharedText(saved: string, bookmark: Bookmark): string;
   /** Exports the last `spanNs` nanoseconds of a recording to another tool's format. This replays the recording, so the page calls it in a worker that has no run. */
   exportRecording(recording: string, format: Export, spanNs: number): string;
   /** Continues the search with the outcomes of the replays that it requested. */
@@ -195,6 +197,12 @@ export type AvailabilityChange = {
   /** If the keys are writable again: how long they were unavailable. */
   outageNs: number | null, };
 
+export type Bookmark = {
+  /** The moment on screen. */
+  at: Moment,
+  /** What the reader has chosen there. */
+  reader: ReaderState, };
+
 export type Branch = {
   /** Its id. */
   id: number,
@@ -259,9 +267,7 @@ export type Challenge = {
   /** How the test measures it. */
   method: string,
   /** What helps. */
-  hint: string,
-  /** The name and the title of the next one. */
-  next: [string, string] | null, };
+  hint: string, };
 
 export type ChangedReplay = {
   /** The change, as in [`ChangedReplays`]. */
@@ -786,9 +792,7 @@ export type Lesson = {
   /** The short answer. */
   about: string,
   /** The introduction has none, and neither has a lesson about a choice. */
-  rule: Rule | null,
-  /** The name and the title of what follows in the course. The four phases have an empty name. */
-  next: [string, string] | null, };
+  rule: Rule | null, };
 
 export type LessonSwitch = {
   /** Its words. */
@@ -1258,6 +1262,25 @@ export type RangeComparison = {
   last: number,
   /** The total duration of its outages in each run. */
   unwritableNs: [number, number], };
+
+export type ReaderState = {
+  /** The name of what is selected, such as `node:2`. */
+  selection: string | null,
+  /** The id of the headline, if that is not the newest sentence. */
+  sentence: string | null,
+  /** The index of the reader's answer to the question of a lesson. */
+  guess: number | null,
+  /** The key at which the reader has left the handle of the cut. */
+  cutKey: number | null,
+  /** Since when the cluster has only been serving while the page waits for a click. */
+  waitingSinceNs: number | null,
+  /** When the page's own first script ends. Playback does not stop there. */
+  openingEndNs: number | null,
+  /** The moment from which a challenge was tested. The verdict is not stored: the page repeats the test, so that
+ * nobody can edit it. */
+  testedAt: Moment | null,
+  /** Whether the moment on screen lies in the test's copy of the run. */
+  isInTest: boolean, };
 
 export type Reading = {
   /** Since when the cluster has only been serving while the page waits for a click. That time ages no sentence. */

@@ -113,7 +113,7 @@ export class Compare {
     if (!file) return;
     await this.#compareWith(file.name, async () => {
       const recording = await this.workers.waitFor(readText(file));
-      await this.workers.call('openRecording', recording, null);
+      await this.workers.call('openRecording', recording, { at: null });
       return this.workers.call('summary');
     });
   }

@@ -72,8 +72,8 @@ export class Futures {
     /** @type {'replays' | 'decision' | 'experiment'} */
     this.shown = 'replays';
     this.isBusy = false;
-    /** The run before the user opened a replay, and its position. */
-    /** @type {{ recording: string, steps: number } | null} */
+    /** Where the user was before opening a replay. */
+    /** @type {import('../types.d.ts').SavedRun | null} */
     this.ownRun = null;
     this.willDraw = false;
     this.runId = 0;
@@ -224,7 +224,7 @@ export class Futures {
       await this.session.branchWithSeed(source.plan, branch, steps, Number(seed));
       return;
     }
-    this.ownRun ??= { recording: source.recording, steps: this.store.state.view?.steps ?? 0 };
+    this.ownRun ??= await this.session.save();
     await this.session.openReplay(source.plan, seed);
     this.#keep();
   }
@@ -232,8 +232,7 @@ export class Futures {
   async #return() {
     const { ownRun } = this;
     try {
-      if (ownRun)
-        await this.session.openRecording(ownRun.recording, { to: 'steps', at: ownRun.steps });
+      if (ownRun) await this.session.reopen(ownRun);
       this.ownRun = null;
     } catch (error) {
       // The user cancelled the seek, and can try again.

@@ -3,7 +3,6 @@
 import { awaitsRecovery } from '../effect.js';
 import { hasFilm, isOwnApplication } from '../engine/embedded.js';
 import { span } from '../format.js';
-import { currentVerdict, failureKindOf } from '../verdict.js';
 import { nextPhaseOf, ownCutOf } from './cut.js';
 import { headlineOf, isAsking, lacksQuorum } from './headline.js';
 import { remediesFor } from './remedy.js';
@@ -11,13 +10,14 @@ import { remediesFor } from './remedy.js';
 /** @import { Command, State, View } from '../types.d.ts' */
 
 /**
- * `plays` toggles playback, `skips` goes on to the next sentence, and `answers` plays to the result of a command.
+ * `plays` toggles playback, and `answers` plays to the result of a command. `skips` goes on to the next sentence of a
+ * run that plays, and `steps` stops there.
  * `scenario` starts that scenario, or with '' the four phases.
  * `calls` names a method of the session.
  * `isEncore` means that the story is over, and the command only repeats a part of it.
  * @typedef {{
  *   label: string, about: string, busy: boolean, command?: Command, scenario?: string, plays?: boolean, skips?: boolean,
- *   answers?: boolean, isEncore?: boolean, opensGallery?: boolean, calls?: 'testChallenge' | 'leaveTest' | 'playEffect' | 'undo',
+ *   steps?: boolean, answers?: boolean, isEncore?: boolean, opensGallery?: boolean, calls?: 'testChallenge' | 'leaveTest' | 'playEffect' | 'undo',
  * }} Action
  */
 
@@ -32,6 +32,22 @@ export const FIRST_CHALLENGE = 'challenge-throughput';
  */
 export function hasClassroomTools({ commentary, isRunningScript }) {
   return Boolean(commentary?.hasClassroomTools) && !isRunningScript;
+}
+
+/**
+ * The unit of the course that the run belongs to.
+ * @param {State} state
+ */
+export function unitOf({ units, commentary, view }) {
+  const named = commentary?.lesson ?? commentary?.challenge;
+  const name = named?.name ?? (view && !view.scenario && view.phase.completed > 0 ? '' : null);
+  return units.find((unit) => unit.name === name);
+}
+
+/** @param {State} state */
+export function nextUnitOf(state) {
+  const unit = unitOf(state);
+  return unit && state.units[state.units.indexOf(unit) + 1];
 }
 
 /** @param {State} state */
@@ -93,7 +109,7 @@ export function nextAction(state) {
   }
   if (state.commentary?.challenge) return inChallenge(state);
   if (isAsking(state))
-    return { label: 'Just show me', about: 'Skip the question', busy: false, plays: true };
+    return { label: 'Just show me', about: 'Skip the question', busy: false, steps: true };
   if (isByHand(state)) {
     const about = playing ? 'Go on to the next sentence' : 'Let time pass';
     return { label: 'Continue', about, busy: false, skips: playing, calls: 'playEffect' };
@@ -107,12 +123,9 @@ export function nextAction(state) {
   };
   const remedies = remediesFor(view, state.commentary);
   if (scenario && !(headlineOf(state)?.topic === 'script-waits' && remedies.length > 0)) {
-    if (isRunningScript) {
-      const isLeft = state.commentary?.lesson && !state.commentary.followsLesson;
-      const ahead = isLeft ? 'Run the rest of the script' : 'Go on to the answer';
-      const about = playing ? 'Stay at this sentence' : ahead;
-      return { label: playing ? 'Wait here' : 'Continue', about, busy: false, plays: true };
-    }
+    // A lesson's script may wait a little after its last sentence.
+    if (isRunningScript && !(state.commentary?.lesson && headlineOf(state)?.id === 'ending'))
+      return { label: 'Continue', about: 'Go on to the next sentence', busy: false, steps: true };
     return state.commentary?.lesson && state.commentary.owesAnswer
       ? toResult
       : afterScenario(state);
@@ -164,7 +177,8 @@ export function nextAction(state) {
  * @param {State} state
  * @returns {Action}
  */
-function afterScenario({ commentary }) {
+function afterScenario(state) {
+  const { commentary } = state;
   const { lesson, lessonSwitch } = commentary ?? {};
   /** @type {(label: string, about: string, scenario: string) => Action} */
   const start = (label, about, scenario) => ({ label, about, scenario, busy: false });
@@ -172,17 +186,26 @@ function afterScenario({ commentary }) {
     return start('Start again', 'Play the whole lesson', lessonSwitch?.own ?? lesson.name);
   if (lessonSwitch && !lessonSwitch.isFlipped)
     return start(...lessonSwitch.invitation, lessonSwitch.other);
-  if (lesson?.next)
-    return start(
-      lesson.next[0] === FIRST_CHALLENGE ? 'Your turn' : 'Next lesson',
-      lesson.next[1],
-      lesson.next[0],
-    );
+  return toNextUnit(state);
+}
+
+/**
+ * @param {State} state
+ * @param {string} [label]
+ * @returns {Action}
+ */
+function toNextUnit(state, label = 'Next lesson') {
+  const next = nextUnitOf(state);
+  if (!next) {
+    const about = 'See the other scenarios';
+    return { label: 'What else can happen?', about, busy: false, opensGallery: true };
+  }
+  const { name: scenario, title: about } = next;
   return {
-    label: 'What else can happen?',
-    about: 'See the other scenarios',
+    label: scenario === FIRST_CHALLENGE ? 'Your turn' : label,
+    about,
+    scenario,
     busy: false,
-    opensGallery: true,
   };
 }
 
@@ -191,38 +214,28 @@ function afterScenario({ commentary }) {
  * @returns {Action}
  */
 function inChallenge(state) {
-  const { result } = currentVerdict(state) ?? {};
-  const { next } = state.commentary?.challenge ?? {};
-  const evidence = failureKindOf(state);
-  if (result === 'passed')
-    return next
-      ? { label: 'Next challenge', about: next[1], scenario: next[0], busy: false }
-      : afterScenario(state);
-  if (evidence === 'afterCrash')
+  const { verdict, bookmark, commandCount, headNs } = state;
+  const { result, checks = [], shownCommands } = (verdict?.isCurrent && verdict) || {};
+  /** @type {(label: string, about: string, calls: NonNullable<Action['calls']>) => Action} */
+  const call = (label, about, calls) => ({ label, about, calls, busy: result === 'testing' });
+  if (result === 'passed') return toNextUnit(state, 'Next challenge');
+  if (bookmark?.reader.isInTest)
+    return call('Back to my cluster', 'Take back the test’s crash', 'leaveTest');
+  const isInPast = checks.at(-1)?.failure?.kind === 'past';
+  if (isInPast && commandCount === shownCommands)
+    return call('Undo this step', 'Continue from just before it', 'undo');
+  // The same test would fail again.
+  if (result === 'failed' && !isInPast && bookmark?.reader.testedAt?.timeNs === headNs)
     return {
-      label: 'Back to my cluster',
-      about: 'Take back the test’s crash',
-      calls: 'leaveTest',
-      busy: false,
+      ...toNextUnit(state, 'Skip this challenge'),
+      about: 'Or change your cluster, and test it again',
     };
-  if (evidence === 'past')
-    return {
-      label: 'Undo this step',
-      about: 'Continue from just before it',
-      calls: 'undo',
-      busy: false,
-    };
-  return {
-    label: 'Test my cluster',
-    about: 'See if it meets the goal',
-    calls: 'testChallenge',
-    busy: result === 'testing',
-  };
+  return call('Test my cluster', 'See if it meets the goal', 'testChallenge');
 }
 
 /**
  * The story after the phases: a leader crashes, then one of two replicas, and the same node once there is a third. The
- * challenges follow.
+ * rest of the course follows.
  * @param {State} state
  * @param {View} view
  * @returns {Action}
@@ -253,13 +266,7 @@ function nextFault(state, { nodes, shards, incidents, phase }) {
       command,
     };
   if (voters.length === 3 && crashes === 1) return crash(last, 'now one of three replicas');
-  if (commentary && phase.completed === 4)
-    return {
-      label: 'Your turn',
-      about: 'Solve four challenges',
-      scenario: FIRST_CHALLENGE,
-      busy: false,
-    };
+  if (commentary && phase.completed === 4) return toNextUnit(state);
   return { ...ofLeader, isEncore: true };
 }
 

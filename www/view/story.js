@@ -257,7 +257,7 @@ function drawPhase(button, phase, name, { phase: { completed, running, costs } }
   setAttribute(button, 'class', isDone ? 'done' : now);
   setAttribute(button, 'aria-current', phase === current ? 'step' : null);
   const digest = costs.find((cost) => cost.phase === phase)?.digest;
-  const back = `Go back to the end of phase ${phase}, where the digest was ${digest}`;
+  const back = `Go back to phase ${phase}. At its end, the digest was ${digest}`;
   setAttribute(button, 'title', digest ? back : `Run up to phase ${phase}`);
 }
 

@@ -47,6 +47,25 @@ pub trait Host {
     fn options_without_scenario(&self) -> Self::Options {
         self.simulation().options().clone()
     }
+
+    /// The script of a built-in scenario that only prepares the cluster for the reader's own commands; otherwise empty.
+    fn setup_script(&self) -> &str {
+        ""
+    }
+
+    /// Completes a script, so that it gives the same run from the start of any page.
+    ///
+    /// `prelude` leads to the moment at which the script was tried. A script that was not tried, and has no options of
+    /// its own, follows the [`setup_script`](Self::setup_script).
+    ///
+    /// # Errors
+    /// If the script has a mistake.
+    fn complete_script(&self, text: &str, prelude: Option<&str>) -> Result<String, CallError> {
+        let has_options = ScriptFile::<Self::Options>::parse(text)?.has_options();
+        let prelude = prelude.unwrap_or(if has_options { "" } else { self.setup_script() });
+        let gap = if prelude.is_empty() { "" } else { "\n" };
+        Ok(ScriptFile::complete(&format!("{prelude}{gap}{text}"), self.simulation().options())?)
+    }
 }
 
 /// Starts a run that follows a script. Options that the script sets replace those given here.
@@ -58,6 +77,9 @@ pub fn start_script<O: RunOptions>(
     text: &str,
 ) -> Result<Session<O::Cluster>, CallError> {
     let file = ScriptFile::<O>::parse(text)?;
+    if file.script.steps.is_empty() && !file.has_options() {
+        return Err("the script is empty".into());
+    }
     let mut session = Session::new(&file.options_from(options)?)?;
     session.run_script(file.script)?;
     Ok(session)
@@ -89,7 +111,7 @@ pub mod prelude {
     };
     pub use crate::report::{ReplayFindings, Report, ReportView};
     pub use crate::run::{StopConditions, StopReason};
-    pub use crate::session::{BranchView, Position};
+    pub use crate::session::{Bookmark, BranchView, Position};
     pub use crate::view::CauseView;
 }
 
@@ -116,9 +138,12 @@ macro_rules! declare_calls {
                 self.replace(start_script(&options, &script)?);
             }
 
-            /// Replaces the run by a recorded one, at its beginning.
-            fn openRecording(&mut self, recording: String) -> () {
-                self.replace(Session::open(&Recording::from_text(&recording)?)?);
+            /// Replaces the run by a saved, a shared or a recorded one, at its beginning. Returns its bookmark, if it has
+            /// one.
+            fn openRecording(&mut self, text: String) -> Option<Bookmark> {
+                let (session, bookmark) = Session::from_text(&text)?;
+                self.replace(session);
+                bookmark
             }
 
             /// Goes back to the beginning of the run and forgets its commands and branches. Runs the script, if there
@@ -131,16 +156,9 @@ macro_rules! declare_calls {
                 self.replace(session);
             }
 
-            /// The run with all its branches as text, for `reopen`.
-            fn save(&mut self) -> String {
-                self.session_mut().to_text()
-            }
-
-            /// Replaces the run by a saved one, at its beginning. Returns the moment at which it was saved.
-            fn reopen(&mut self, saved: String) -> SeekTarget {
-                let (session, at) = Session::reopen(&saved)?;
-                self.replace(session);
-                at
+            /// The run with all its branches as text, and whether it has had no command or script since its start.
+            fn save(&mut self) -> (String, bool) {
+                (self.session_mut().to_text(), self.session().is_unchanged())
             }
 
             /// Replaces the run by a replay with another seed, at its beginning.
@@ -238,9 +256,14 @@ macro_rules! declare_calls {
                 self.session().script()
             }
 
-            /// Adds the option lines that a script needs to give the same run elsewhere.
-            fn completeScript(&mut self, text: String) -> String {
-                ScriptFile::complete(&text, self.simulation().options())?
+            /// A script that leads exactly to this moment, as a prelude for `completeScript`.
+            fn scriptToHere(&mut self) -> String {
+                self.session().script_to_here()
+            }
+
+            /// Adds what a script needs to give the same run elsewhere: option lines, and the commands before it.
+            fn completeScript(&mut self, text: String, prelude: Option<String>) -> String {
+                self.complete_script(&text, prelude.as_deref())?
             }
 
             /// The commands of the run so far as a plan that can be replayed with other seeds.
@@ -267,6 +290,11 @@ macro_rules! declare_calls {
         }
 
         without_run {
+            /// The text of a link or a file: the current branch of what `save` has returned, and a bookmark.
+            fn sharedText(saved: String, bookmark: Bookmark) -> String {
+                Session::shared_text(&saved, bookmark)?
+            }
+
             /// Exports the last `spanNs` nanoseconds of a recording to another tool's format. This replays the
             /// recording, so the page calls it in a worker that has no run.
             fn exportRecording(recording: String, format: Export, spanNs: f64) -> String {

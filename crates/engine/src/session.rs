@@ -5,6 +5,9 @@
 //! hands the branch tree to [`resume`](Session::resume). Without keyframes,
 //! [`rerun_to`](Session::rerun_to) runs the branch again from its start and reaches the same state.
 
+mod saved;
+
+pub use saved::{Bookmark, ReaderState};
 use serde::{Deserialize, Serialize};
 
 use crate::cluster::{Recording, RunOptions, SimulatedCluster};
@@ -16,6 +19,7 @@ use crate::replay::{ReplayOutcome, ReplayPlan, message_by_id};
 use crate::run::{
     Branch, BranchTree, RecordedCommand, Run, StartedScript, StopConditions, StopReason,
 };
+use crate::runtime::Time;
 use crate::script::{Script, ScriptFile, ScriptStep, ScriptWriter};
 use crate::time_text::seconds;
 use crate::view::{
@@ -30,15 +34,6 @@ const OWN_CAPTION: &str = "own-";
 pub struct Session<C> {
     run: Run<C>,
     tree: BranchTree,
-}
-
-/// A session as data.
-#[derive(Serialize, Deserialize)]
-struct SavedSession<O> {
-    options: O,
-    tree: BranchTree,
-    /// The moment at which it was saved.
-    at: Moment,
 }
 
 /// How to reach a moment.
@@ -110,9 +105,9 @@ pub struct Position {
 
 const FIRST_BRANCH_NAME: &str = "Original run";
 
-/// The name of a branch that begins with this command, such as `crash n1, 1.700 s`.
+/// The name of a branch that begins with this command, such as `Crash n1 (1.700 s)`.
 fn branch_name(command: &Command, at_ns: u64) -> String {
-    format!("{}, {}", Script::format_command(command), seconds(at_ns, 3))
+    format!("{} ({})", command.label(), seconds(at_ns, 3))
 }
 
 /// Whether this is a manual command that changes the cluster.
@@ -161,30 +156,14 @@ impl<C: SimulatedCluster> Session<C> {
         Self::new(self.run.simulation().options())
     }
 
-    /// The run with all its branches and scripts as text, for [`reopen`](Self::reopen).
+    /// Whether the run has had no command or script since its start, on any branch. Its options and its first script then
+    /// reproduce it.
     #[must_use]
-    pub fn to_text(&mut self) -> String {
-        self.tree.record_timeline(&self.run);
-        let simulation = self.run.simulation();
-        let (options, at) = (simulation.options().clone(), simulation.log().moment());
-        let saved = SavedSession { options, tree: self.tree.without_keyframes(), at };
-        serde_json::to_string(&saved).expect("plain data without maps always has a JSON form")
-    }
-
-    /// Reads the text of [`to_text`](Self::to_text). Returns the session at its start, and the moment at which it was
-    /// saved.
-    ///
-    /// # Errors
-    /// [`Error::Recording`] and [`Error::Options`] say what is wrong with the text.
-    pub fn reopen(text: &str) -> Result<(Self, SeekTarget), Error> {
-        let saved = serde_json::from_str(text).map_err(|e| Error::Recording(e.to_string()))?;
-        let SavedSession { options, mut tree, at } = saved;
-        let current = tree.current_id();
-        if !tree.switch(current) {
-            return Err(Error::NoSuchBranch(current));
-        }
-        let run = Run::new_on(&options, tree.current())?;
-        Ok((Self { run, tree }, SeekTarget::Moment(at)))
+    pub fn is_unchanged(&self) -> bool {
+        let [branch] = self.tree.branches() else { return false };
+        branch.given.iter().all(|given| given.by_script)
+            && branch.scripts.len() <= 1
+            && branch.scripts.iter().all(|script| script.at.time_ns == 0)
     }
 
     /// The run at the current moment.
@@ -311,7 +290,10 @@ impl<C: SimulatedCluster> Session<C> {
         });
         let is_later = |script: &&StartedScript| {
             let at = script.at.position();
-            at > Moment::default().position() && at <= now.position()
+            // A script without lines only ends the one before it, because of a command.
+            at > Moment::default().position()
+                && at <= now.position()
+                && !script.script.steps.is_empty()
         };
         let script = scripts.iter().rfind(is_later).map(|script| script.at);
         // A command at the same position came after the script.
@@ -334,10 +316,8 @@ impl<C: SimulatedCluster> Session<C> {
         }
         self.tree.fork(&self.run)?;
         self.run.clear_schedule();
-        if let Some(skipped) = next {
-            let name = format!("without: {}", branch_name(&skipped.timed.command, now.time_ns));
-            self.tree.rename(None, &name);
-        }
+        let skipped = next.filter(is_manual).map(|it| branch_name(&it.timed.command, now.time_ns));
+        self.tree.rename(None, &format!("Undone: {}", skipped.as_deref().unwrap_or("a script")));
         Ok(())
     }
 
@@ -373,6 +353,18 @@ impl<C: SimulatedCluster> Session<C> {
             }
         }
         ScriptFile::with_options(run.options(), &writer.finish(&scenario.title))
+    }
+
+    /// A script that leads exactly to this moment, without the title and the captions. Another script can follow it.
+    #[must_use]
+    pub fn script_to_here(&self) -> String {
+        let log = self.run.simulation().log();
+        let mut writer = ScriptWriter::exact();
+        for timed in log.commands().iter().filter(|timed| !timed.command.is_narration()) {
+            writer.add(timed, None);
+        }
+        writer.wait_until(log.time().as_nanos());
+        writer.finish("")
     }
 
     /// Runs a script from here on. In the past, this forks a branch.
@@ -427,9 +419,19 @@ impl<C: SimulatedCluster> Session<C> {
         &mut self,
         target: SeekTarget,
         stops: StopConditions,
-        has_time: impl FnMut() -> bool,
+        mut has_time: impl FnMut() -> bool,
     ) -> Result<StopReason, Error> {
-        let stop = self.run.advance(target, stops, has_time);
+        let stop = loop {
+            match self.run.advance(target, stops, &mut has_time) {
+                // The run has got past this refusal before, and a seek must not end there.
+                Err(Error::Script(_)) if self.is_in_past() => {}
+                stop => break stop,
+            }
+        };
+        // A seek stops before the scripts of its moment, but those of the first and the last moment have begun.
+        if !self.is_in_past() || self.run.simulation().log().time() == Time::ZERO {
+            self.run.start_due_scripts();
+        }
         self.tree.record_progress(&self.run);
         stop
     }
@@ -465,7 +467,7 @@ impl<C: SimulatedCluster> Session<C> {
     /// [`Error::NoSuchBranch`], and those of [`Run::advance`].
     pub fn rerun_to(&mut self, branch: u32, target: SeekTarget) -> Result<StopReason, Error> {
         self.rerun(branch)?;
-        self.run.advance(target, StopConditions::default(), || true)
+        self.advance(target, StopConditions::default(), || true)
     }
 
     /// Goes back to the start of a branch. Advancing then repeats its commands.

@@ -371,7 +371,7 @@ fn one_can_go_back_and_try_something_else() {
     advance(&mut session, 6);
     assert_eq!(leader(&session), Some(first), "only a follower crashed");
     let names: Vec<String> = session.branches().into_iter().map(|branch| branch.name).collect();
-    assert_eq!(names, ["Original run".to_owned(), format!("crash n{after}, 1.000 s")]);
+    assert_eq!(names, ["Original run".to_owned(), format!("Crash n{after} (1.000 s)")]);
     let difference = session.compare(0).expect("the branch exists");
     assert!(difference.outcomes[0].outage_ns < difference.outcomes[1].outage_ns);
 

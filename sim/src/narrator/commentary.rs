@@ -72,8 +72,6 @@ pub struct ChallengeView {
     pub(crate) method: &'static str,
     /// What helps.
     pub(crate) hint: &'static str,
-    /// The name and the title of the next one.
-    pub(crate) next: Option<(&'static str, &'static str)>,
 }
 
 /// What the commentary depends on, besides the cluster.

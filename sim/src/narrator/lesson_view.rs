@@ -16,8 +16,6 @@ pub struct LessonView {
     pub about: &'static str,
     /// The introduction has none, and neither has a lesson about a choice.
     pub rule: Option<RuleView>,
-    /// The name and the title of what follows in the course. The four phases have an empty name.
-    pub next: Option<(&'static str, &'static str)>,
 }
 
 /// The rule of a lesson.

@@ -61,7 +61,6 @@ pub const CHALLENGES: &[Challenge] = &[
                      crashes each node in a replay of its own. An election may pause writes, but they must resume.",
             hint: "A shard needs three replicas to survive a crash. Its leader then serves 150 requests/s, and less if \
                    it also follows. So two leaders are not enough.",
-            next: None,
         },
         options: || under(Load { clients: 12, keys: HotKeys::Middle, key: 0 }),
         phase: 4,
@@ -84,7 +83,6 @@ pub const CHALLENGES: &[Challenge] = &[
             method: "The hot keys lie at one end. The test measures the median latency of twelve clients for three seconds.",
             hint: "Cut where the requests divide into equal parts. Then give each shard its own leader, and let the \
                    idle nodes do the following.",
-            next: None,
         },
         options: || under(Load { clients: 12, keys: HotKeys::OneRange, key: 180 }),
         phase: 1,
@@ -105,7 +103,6 @@ pub const CHALLENGES: &[Challenge] = &[
                      pause of a leader transfer is no outage.",
             hint: "Before you switch a node off, give its crowns to other nodes. Each of its shards must also keep \
                    a majority without it, which two replicas do not.",
-            next: None,
         },
         options: || under(Load { clients: 6, keys: HotKeys::Middle, key: 0 }),
         phase: 4,
@@ -125,7 +122,6 @@ pub const CHALLENGES: &[Challenge] = &[
                      switches each site off in a replay of its own. An election may pause writes, but they must resume.",
             hint: "Each site must have fewer than half of the voters, so every write needs a round trip to another site. \
                    If the leader is far from the client, it needs two.",
-            next: None,
         },
         options: || Options {
             clients: 6,
@@ -179,8 +175,7 @@ impl Challenge {
     /// Its words.
     #[must_use]
     pub fn view(&self) -> ChallengeView {
-        let next = CHALLENGES.iter().skip_while(|it| it.name() != self.name()).nth(1);
-        ChallengeView { next: next.map(|it| (it.words.name, it.words.title)), ..self.words }
+        self.words
     }
 
     pub(crate) fn goal(&self, commands: &[TimedCommand]) -> Goal {

@@ -45,8 +45,4 @@ impl CourseUnit {
         });
         CHAPTERS.iter().flat_map(of_chapter).chain(challenges)
     }
-
-    pub(super) fn after(name: &str) -> Option<Self> {
-        Self::all().skip_while(|it| it.name != name).nth(1)
-    }
 }

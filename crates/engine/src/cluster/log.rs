@@ -30,6 +30,8 @@ pub struct RunLog {
     fired: u64,
     /// Timers fired that recorded an event.
     steps: u64,
+    /// When the last step was taken.
+    pub(crate) last_step: Time,
     pub(super) starts: StepStarts,
     /// Whether its events come from real processes. Some of their causes are then unknown.
     pub(super) is_recorded: bool,
@@ -59,6 +61,7 @@ impl RunLog {
             checkpoints,
             fired: 0,
             steps: 0,
+            last_step: Time::ZERO,
             starts,
             is_recorded: false,
         }
@@ -137,7 +140,7 @@ impl RunLog {
             });
         }
         if has_events {
-            self.steps += 1;
+            (self.steps, self.last_step) = (self.steps + 1, fired);
             observe();
         }
         if self.checkpoints.is_due(self.fired) {

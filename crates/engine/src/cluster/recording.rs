@@ -3,6 +3,7 @@
 //!
 //! The page shares them as text.
 
+use serde::de::{DeserializeOwned, IgnoredAny};
 use serde::{Deserialize, Serialize};
 
 use super::RunOptions;
@@ -23,6 +24,7 @@ const FIRST_DISTANCE: u64 = 512;
 pub(super) const TEXT_MAX: usize = 16 << 20;
 /// Maximum length of a run: a hundred days, which no script reaches.
 const DAYS_MAX: u64 = 100;
+pub(crate) const DURATION_MAX_NS: u64 = DAYS_MAX * 24 * 3_600_000_000_000;
 
 /// A run as data.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -39,6 +41,26 @@ pub struct Recording<O> {
     pub checkpoints: Vec<Checkpoint>,
     /// The digest at the end of the recording.
     pub end: Checkpoint,
+}
+
+/// The text of a recording. The page's links and files have one more field, which only a `Session` reads.
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct RecordingText<O> {
+    build: String,
+    options: O,
+    commands: Vec<TimedCommand>,
+    #[serde(default)]
+    checkpoints: Vec<Checkpoint>,
+    end: Checkpoint,
+    #[serde(default, rename = "session")]
+    _session: IgnoredAny,
+}
+
+/// Reads JSON, even if an editor has replaced its quotes and spaces. Intact JSON keeps the typography of its texts.
+pub(crate) fn read_json<T: DeserializeOwned>(text: &str) -> serde_json::Result<T> {
+    serde_json::from_str(text.trim_start_matches('\u{feff}'))
+        .or_else(|_| serde_json::from_str(&to_plain(text)))
 }
 
 /// A command and when it was given.
@@ -142,20 +164,21 @@ impl<O: RunOptions> Recording<O> {
         if text.len() > TEXT_MAX {
             return Err(Error::Recording(format!("it is longer than {TEXT_MAX} bytes")));
         }
-        let text: &str = &to_plain(text);
         #[derive(Deserialize)]
         struct Build {
             build: String,
         }
-        let recording: Self = serde_json::from_str(text).map_err(|damaged| {
+        let read = read_json(text).map_err(|damaged| {
             // A recording from another build may use a different format for everything but the build's name.
-            match serde_json::from_str(text) {
+            match read_json(text) {
                 Ok(Build { build }) if build != Self::this_build() => {
                     Error::Version { recorded: shorten(&build), ours: Self::this_build() }
                 }
                 _ => Error::Recording(shorten(&damaged.to_string())),
             }
         })?;
+        let RecordingText { build, options, commands, checkpoints, end, .. } = read;
+        let recording = Self { build, options, commands, checkpoints, end };
         recording.check()?;
         Ok(recording)
     }
@@ -174,7 +197,7 @@ impl<O: RunOptions> Recording<O> {
                 "it has more than {CHECKPOINTS_MAX} checkpoints"
             )));
         }
-        if self.end.time_ns > DAYS_MAX * 24 * 3_600_000_000_000 {
+        if self.end.time_ns > DURATION_MAX_NS {
             return Err(Error::Recording(format!("it lasts for more than {DAYS_MAX} days")));
         }
         let times = self.commands.iter().map(|c| (c.fired, c.time_ns));

@@ -6,6 +6,7 @@
 
 mod extra;
 mod json;
+mod label;
 mod table;
 
 use serde::Serialize;

@@ -7,6 +7,7 @@ mod divergence;
 mod tree;
 
 use std::collections::VecDeque;
+use std::time::Duration;
 
 use divergence::DivergenceCheck;
 use serde::{Deserialize, Serialize};
@@ -24,6 +25,8 @@ use crate::script::{NextStep, Script, ScriptRunner};
 pub struct Run<C> {
     simulation: C,
     script: Option<ScriptRunner>,
+    /// The script that the last one has replaced. It continues if that one is undone.
+    replaced_script: Option<ScriptRunner>,
     script_warning: Option<String>,
     /// The later commands of this branch, each with its index among all commands. Commands from
     /// scripts are left out: the script gives them again.
@@ -85,6 +88,10 @@ const TIMERS_PER_TIME_CHECK: u32 = 16;
 /// A phase can take longer than in the build that recorded it. The next one waits at most this long for its end.
 const PHASE_DELAY_MAX_NS: u64 = 5_000_000_000;
 
+/// A run gives up on a step or an event after this long without a step. Timers can fire for ever without one, such as
+/// those of a lone follower whose election timer is held. The slowest reaction of a cluster, a repair, takes 30 s.
+const SILENCE_MAX: Duration = Duration::from_secs(40);
+
 impl<C: SimulatedCluster> Run<C> {
     /// A run at its start. If the options name a scenario, the run follows its script.
     ///
@@ -122,10 +129,12 @@ impl<C: SimulatedCluster> Run<C> {
         Ok(run)
     }
 
-    fn without_script(options: &C::Options) -> Result<Self, Error> {
+    /// A run at its start that does not follow the script of its scenario.
+    pub(crate) fn without_script(options: &C::Options) -> Result<Self, Error> {
         Ok(Self {
             simulation: options.start()?,
             script: None,
+            replaced_script: None,
             script_warning: None,
             scheduled: VecDeque::new(),
             by_script: Vec::new(),
@@ -142,12 +151,7 @@ impl<C: SimulatedCluster> Run<C> {
     /// None in practice: the options are valid.
     #[doc(hidden)]
     pub fn restarted(&self, branch: &Branch) -> Result<Self, Error> {
-        Self::new_on(self.simulation.options(), branch)
-    }
-
-    /// A run at its start. The commands and scripts of `branch` are scheduled.
-    pub(crate) fn new_on(options: &C::Options, branch: &Branch) -> Result<Self, Error> {
-        let mut run = Self::without_script(options)?;
+        let mut run = Self::without_script(self.simulation.options())?;
         run.schedule_branch(branch);
         Ok(run)
     }
@@ -257,7 +261,7 @@ impl<C: SimulatedCluster> Run<C> {
         let is_from_here = |started: &StartedScript| started.at.position() == now;
         if now > Moment::default().position() && self.scripts.last().is_some_and(is_from_here) {
             self.scripts.pop();
-            self.script = None;
+            self.script = self.replaced_script.take();
         }
     }
 
@@ -270,8 +274,32 @@ impl<C: SimulatedCluster> Run<C> {
 
     fn start_script(&mut self, script: Script) {
         self.script_warning = None;
-        self.script = Some(ScriptRunner::new(script.clone(), &self.simulation));
+        self.replaced_script =
+            self.script.replace(ScriptRunner::new(script.clone(), &self.simulation));
         self.scripts.push(StartedScript { at: self.simulation.log().moment(), script });
+    }
+
+    /// Starts the next scheduled script if it is due. Returns whether it was.
+    fn start_due_script(&mut self) -> bool {
+        let now = self.simulation.log().moment().position();
+        let due = self.scheduled_scripts.pop_front_if(|next| next.at.position() <= now);
+        due.map(|next| self.start_script(next.script)).is_some()
+    }
+
+    /// Starts the scheduled scripts of this moment, without giving any of their commands.
+    pub(crate) fn start_due_scripts(&mut self) {
+        while self.start_due_script() {
+            self.end_script_if_over();
+        }
+    }
+
+    /// Ends a script that has nothing left to do. Returns whether it did.
+    fn end_script_if_over(&mut self) -> bool {
+        let is_over = self.script.as_mut().is_some_and(|script| script.is_over(&self.simulation));
+        if is_over {
+            self.end_script();
+        }
+        is_over
     }
 
     /// Advances to a target. Calls `has_time` periodically, and pauses once it returns false.
@@ -293,6 +321,10 @@ impl<C: SimulatedCluster> Run<C> {
         loop {
             if let Some(divergence) = &mut self.divergence {
                 divergence.update(self.simulation.log());
+            }
+            // A script ends before anything else happens at its last moment, so that a seek there shows what playback did.
+            if self.end_script_if_over() && stops.at_findings {
+                return Ok(StopReason::ScriptEnd);
             }
             let is_before_commands = matches!(
                 target,
@@ -325,7 +357,15 @@ impl<C: SimulatedCluster> Run<C> {
             if fired.is_multiple_of(TIMERS_PER_TIME_CHECK) && !has_time() {
                 return Ok(StopReason::Paused);
             }
-            let limit = limit.min(Time::from_nanos(target.latest_ns()));
+            let mut limit = limit.min(Time::from_nanos(target.latest_ns()));
+            if limit.as_nanos() == u64::MAX && !matches!(target, SeekTarget::Time(_)) {
+                let log = self.simulation.log();
+                let last_command = log.commands().last().map_or(0, |timed| timed.time_ns);
+                limit = log.last_step.max(Time::from_nanos(last_command)) + SILENCE_MAX;
+                if log.next_due().is_none_or(|due| due > limit) {
+                    return Ok(StopReason::TargetReached);
+                }
+            }
             let next = self.simulation.log().next_due();
             if next.is_none_or(|due| due > limit)
                 && (limit <= self.simulation.log().time() || limit.as_nanos() == u64::MAX)
@@ -342,15 +382,11 @@ impl<C: SimulatedCluster> Run<C> {
     /// may advance.
     fn submit_next_command(&mut self) -> Result<Option<Time>, Error> {
         let now = self.simulation.log().moment();
-        let mut limit = Time::from_nanos(u64::MAX);
-        if let Some(StartedScript { at, .. }) = self.scheduled_scripts.front() {
-            limit = Time::from_nanos(at.time_ns);
-            if at.position() <= now.position() {
-                let next = self.scheduled_scripts.pop_front().expect("it was just seen");
-                self.start_script(next.script);
-                return Ok(None);
-            }
+        if self.start_due_script() {
+            return Ok(None);
         }
+        let next_script = self.scheduled_scripts.front();
+        let mut limit = Time::from_nanos(next_script.map_or(u64::MAX, |next| next.at.time_ns));
         // A higher index means that the script gives a command first.
         let next = self.scheduled.front().filter(|(index, _)| *index == now.commands);
         if let Some((_, given)) = next {

@@ -6,7 +6,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::{Run, StartedScript};
-use crate::cluster::{Checkpoint, Recording, SimulatedCluster, TimedCommand};
+use crate::cluster::{Checkpoint, DURATION_MAX_NS, Recording, SimulatedCluster, TimedCommand};
 use crate::difference::comparable;
 use crate::error::CommandError;
 use crate::moment::{Moment, RunOutcome, SeekTarget};
@@ -149,6 +149,36 @@ impl BranchTree {
         tree
     }
 
+    /// Gives the branch of a recording its scripts. `by_script` has the indices of the commands that they gave.
+    pub(crate) fn set_scripts(&mut self, scripts: Vec<StartedScript>, by_script: &[usize]) {
+        let branch = self.current_mut();
+        branch.scripts = scripts;
+        for index in by_script {
+            if let Some(given) = branch.given.get_mut(*index) {
+                given.by_script = true;
+            }
+        }
+    }
+
+    /// Checks a tree that was read from a link or a file.
+    pub(crate) fn check(&self) -> Result<(), &'static str> {
+        let is_sound = |branch: &Branch| {
+            branch.id < self.next_id && branch.parent.is_none_or(|parent| parent < branch.id)
+        };
+        if self.branch(self.current).is_none()
+            || !self.branches.iter().all(is_sound)
+            || !self.keyframes.is_empty()
+        {
+            return Err("its branches do not form a tree");
+        }
+        let mut steps =
+            self.branches.iter().flat_map(|it| &it.scripts).flat_map(|it| &it.script.steps);
+        match steps.any(|step| step.after_ns.max(step.at_ns.unwrap_or(0)) > DURATION_MAX_NS) {
+            true => Err("one of its scripts waits for too long"),
+            false => Ok(()),
+        }
+    }
+
     /// All branches, oldest first.
     #[must_use]
     pub fn branches(&self) -> &[Branch] {
@@ -282,7 +312,7 @@ impl BranchTree {
             head: from,
             outcome: RunOutcome::default(),
             result: OutcomeView::default(),
-            given: self.current().given[..from.commands].to_vec(),
+            given: run.commands_since(0),
             scripts: run.scripts().to_vec(),
             checkpoints: Vec::new(),
             end: Checkpoint::default(),
@@ -344,7 +374,9 @@ impl BranchTree {
         let id = self.next_id;
         self.next_id += 1;
         let at = run.simulation().log().moment();
-        self.keyframes.push(Keyframe { id, branch: self.branch_at(&at), at });
+        // The first keyframe is the start of all branches, whichever is current when a saved session opens.
+        let branch = if self.keyframes.is_empty() { 0 } else { self.branch_at(&at) };
+        self.keyframes.push(Keyframe { id, branch, at });
         id
     }
 

@@ -127,6 +127,11 @@ impl<O: RunOptions> ScriptFile<O> {
         self.script.check_nodes(options.nodes())
     }
 
+    /// Whether the script sets an option.
+    pub(crate) fn has_options(&self) -> bool {
+        !self.options.is_empty()
+    }
+
     /// The text of a script, completed by lines for the `options` that differ from the default and
     /// that it does not set itself.
     ///

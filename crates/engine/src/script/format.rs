@@ -49,6 +49,13 @@ impl ScriptWriter {
         self.lines.push((*time_ns, at(*time_ns, is_exact) + &text));
     }
 
+    /// Adds a line that only waits for this time.
+    pub(crate) fn wait_until(&mut self, time_ns: u64) {
+        if time_ns > 0 {
+            self.lines.push((time_ns, at(time_ns, true) + "wait 0 ms"));
+        }
+    }
+
     /// Adds a caption.
     pub(crate) fn say(&mut self, time_ns: u64, caption: &str) {
         let line = format!("{}say {}", at(time_ns, false), quoted_text::quote(caption));

@@ -127,6 +127,20 @@ impl ScriptRunner {
         (self.has_matched, self.since) = (true, now);
     }
 
+    /// Whether the script has no command left, and has finished waiting.
+    pub(crate) fn is_over(&mut self, simulation: &impl SimulatedCluster) -> bool {
+        let only_waits = |step: &ScriptStep| {
+            step.command.is_none() && step.when.as_ref().is_none_or(|it| it.name != HANDS_OVER)
+        };
+        while self.steps.iter().all(only_waits) {
+            match self.find_next_step(simulation) {
+                NextStep::Run(_) => {}
+                next => return next == NextStep::Finished,
+            }
+        }
+        false
+    }
+
     /// The caller must submit the command of a step at once.
     pub(crate) fn next_step(&mut self, simulation: &impl SimulatedCluster) -> NextStep {
         let next = self.find_next_step(simulation);

@@ -86,6 +86,14 @@ impl Scenario {
         Options { seed, ..(self.options)() }.with_scenario(self.name)
     }
 
+    /// The script that prepares the classroom, if these are its options; otherwise empty.
+    #[must_use]
+    #[doc(hidden)]
+    pub fn setup_script(options: &Options) -> &'static str {
+        let Self { name, script, .. } = classroom::CLASSROOM;
+        if options.scenario_name() == name { script } else { "" }
+    }
+
     pub(crate) fn outline(&self, options: &Options) -> Outline {
         let variant = Lesson::variant_of(options);
         let stops = self.stops.iter().filter(|it| [variant, Variant::Both].contains(&it.variant));

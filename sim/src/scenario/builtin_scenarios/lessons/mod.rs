@@ -22,7 +22,6 @@ use crate::narrator::{
     SwitchView, Topic, Variant, Words,
 };
 use crate::options::{ExtraOptions, Options};
-use crate::scenario::CourseUnit;
 use crate::stage::Exchange;
 use shardscope_core::client::KeyPattern;
 use shardscope_core::id::NodeId;
@@ -111,13 +110,7 @@ impl Lesson {
             option: switch.line(),
             name_without: format!("{name}{OFF}"),
         });
-        LessonView {
-            name,
-            title,
-            about,
-            rule,
-            next: CourseUnit::after(name).map(|it| (it.name, it.title)),
-        }
+        LessonView { name, title, about, rule }
     }
 
     pub(super) fn scenarios(&self) -> impl Iterator<Item = &Scenario> {

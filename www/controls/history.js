@@ -1,0 +1,180 @@
+// The browser's history. Each entry keeps the run that it showed last, so Back, Forward and a reload return to it. A run
+// that the reader has changed is never replaced in its entry: the next run gets a new one.
+
+import { sentenceOf } from '../format.js';
+import { savedRunOf } from '../saved-run.js';
+
+/** @import { Session } from '../session.js' */
+/** @import { Store } from '../state.js' */
+/** @import { SavedRun } from '../types.d.ts' */
+/** @import { Address } from './address.js' */
+
+/** The prefix of an entry's key, which also names its item in session storage. Keys sort by age. */
+const ENTRY = 'shardscope-entry-';
+/** The first format of session storage had one run, under this key. */
+const ONLY_RUN = 'shardscope-run';
+/** Browsers keep no more entries for a tab. */
+const ENTRIES_MAX = 50;
+
+export class BrowserHistory {
+  /**
+   * @param {Store} store
+   * @param {Session} session
+   * @param {Address} address
+   * @param {boolean} survivesReload
+   */
+  constructor(store, session, address, survivesReload) {
+    this.store = store;
+    this.session = session;
+    this.address = address;
+    this.survivesReload = survivesReload;
+    /** The entry whose run is on screen. The browser's own entry changes earlier. */
+    this.key = currentKey();
+    /** @type {Map<string, SavedRun>} */
+    this.runs = new Map();
+    /** Settles when the last change of the entry is complete. */
+    this.lastChange = Promise.resolve();
+    session.onReplaced = (left) => {
+      if (left && !left.isUnchanged && address.changes === 0) this.#push(left, location.href);
+    };
+    // A link to a fragment of this page also comes here, as an entry without a run.
+    addEventListener('popstate', () => {
+      const [key, url] = [currentKey(), new URL(location.href)];
+      this.#change(async (left) => {
+        this.#switchTo(key, left);
+        if (!(await this.#reopen())) await address.open(url);
+      });
+    });
+    if (!survivesReload) return;
+    // A phone may discard a hidden tab without another event.
+    document.addEventListener('visibilitychange', () => document.hidden && this.#store());
+    addEventListener('pagehide', () => this.#store());
+  }
+
+  /**
+   * Opens the run that this entry showed when the page was left.
+   * @returns {Promise<boolean>} whether there was one
+   */
+  async restore() {
+    const [navigation] = /** @type {PerformanceNavigationTiming[]} */ (
+      performance.getEntriesByType('navigation')
+    );
+    if (!this.survivesReload || navigation?.type === 'navigate') return false;
+    /** @type {{ address: string, saved: string } | null} */
+    const only = take(ONLY_RUN);
+    if (only?.address !== location.href) return this.#reopen();
+    await this.session.openRecording(only.saved);
+    return true;
+  }
+
+  /**
+   * Starts a scenario in a new entry.
+   * @param {string} name '' for the four phases
+   */
+  visit(name) {
+    const { session, store } = this;
+    return this.#change(async (left) => {
+      const hash = name && `#scenario=${name}`;
+      if (hash !== location.hash || !left?.isUnchanged)
+        this.#push(left, hash || location.pathname + location.search);
+      await (name ? session.startScenario(name) : session.start(store.state.view?.seed ?? ''));
+    });
+  }
+
+  /** Takes back the last command. Before the first one, returns to the changed run that this one has replaced. */
+  undo() {
+    const goesBack = this.store.state.saved?.isUnchanged && history.state?.followsChanges;
+    return goesBack ? history.back() : this.session.undo();
+  }
+
+  /**
+   * Changes the entry, after earlier changes and actions.
+   * @param {(left: SavedRun | null) => Promise<void>} work gets the run on screen
+   */
+  #change(work) {
+    const { store, session, address } = this;
+    address.changes += 1;
+    this.lastChange = this.lastChange.then(async () => {
+      try {
+        await work(await session.save());
+      } catch (error) {
+        store.set({ problem: sentenceOf(error) });
+      }
+      address.changes -= 1;
+      store.set({});
+    });
+    return this.lastChange;
+  }
+
+  /**
+   * @param {SavedRun | null} left
+   * @param {string} url
+   */
+  #push(left, url) {
+    const key = newKey();
+    history.pushState({ key, followsChanges: left?.isUnchanged === false }, '', url);
+    this.#switchTo(key, left);
+  }
+
+  /**
+   * @param {string} key
+   * @param {SavedRun | null} left the run of the entry so far
+   */
+  #switchTo(key, left) {
+    if (left) this.runs.set(this.key, left);
+    for (const old of [...this.runs.keys()].slice(0, -ENTRIES_MAX)) this.runs.delete(old);
+    this.key = key;
+  }
+
+  async #reopen() {
+    /** @type {SavedRun | null} */
+    const stored = take(this.key);
+    const run = this.runs.get(this.key) ?? stored;
+    if (run) await this.session.reopen(run);
+    return Boolean(run);
+  }
+
+  /** Writes all runs to session storage. A browser that is leaving the page does not wait for the engine. */
+  #store() {
+    const shown = savedRunOf(this.store.state);
+    this.runs.delete(this.key);
+    try {
+      const stored = Object.keys(sessionStorage).filter((key) => key.startsWith(ENTRY));
+      const outdated = [...this.runs.keys(), this.key, ...stored.sort().slice(0, -ENTRIES_MAX)];
+      for (const key of outdated) sessionStorage.removeItem(key);
+      // The run on screen comes first, in case the storage fills up.
+      if (shown) sessionStorage.setItem(this.key, JSON.stringify(shown));
+      for (const [key, run] of [...this.runs].reverse())
+        sessionStorage.setItem(key, JSON.stringify(run));
+    } catch {
+      // Storage is denied or full: the address still has the start of the run.
+    }
+  }
+}
+
+function newKey() {
+  return `${ENTRY}${Date.now()}-${Math.random()}`;
+}
+
+/**
+ * The key of the browser's current entry. A new entry gets one.
+ * @returns {string}
+ */
+function currentKey() {
+  if (!history.state?.key) history.replaceState({ key: newKey() }, '');
+  return history.state.key;
+}
+
+/**
+ * Reads an item and removes it from storage, so that a run that crashes the engine is reopened only once.
+ * @param {string} key
+ */
+function take(key) {
+  try {
+    const text = sessionStorage.getItem(key);
+    sessionStorage.removeItem(key);
+    return JSON.parse(text ?? 'null');
+  } catch {
+    return null;
+  }
+}
