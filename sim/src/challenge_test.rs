@@ -89,9 +89,13 @@ impl Challenge {
     /// the earlier ones have passed.
     ///
     /// # Errors
-    /// [`Error::Script`] if the run has a script that fails meanwhile.
+    /// None in practice: no script runs during a check.
     pub fn check(&self, index: usize, session: &mut Session) -> Result<Option<Check>, Error> {
         let Some(requirement) = self.requirements.get(index) else { return Ok(None) };
+        if session.run().is_running_script() {
+            // The rest of the reader's script could repair what the check breaks.
+            drop(session.run_script(Script::default()));
+        }
         let run = session.run().simulation();
         Ok(Some(match *requirement {
             Requirement::Fair => self.check_fairness(run),

@@ -59,6 +59,17 @@ fn failure(number: usize, commands: &str, reason: &str) -> Session {
     shown
 }
 
+#[test]
+#[ignore = "long: runs with `cargo xtask test --ci`"]
+fn a_script_cannot_help_during_a_check() {
+    const CRASH_OF_N4: usize = 5;
+    let mut attempt = CHALLENGES[0].start(7).expect("valid");
+    let helper = Script::parse("when node_crashed after 1 s restart n4").expect("valid");
+    attempt.run_script(helper).expect("there is room");
+    let check = CHALLENGES[0].check(CRASH_OF_N4, &mut attempt).expect("no script runs");
+    assert!(check.expect("it exists").text.contains("stay unavailable"));
+}
+
 fn unavailable_keys(session: &Session) -> Vec<(u64, u64)> {
     let shards = session.view(false).shards.into_iter();
     shards

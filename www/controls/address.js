@@ -97,7 +97,6 @@ export class Address {
   /** @param {State} state */
   update(state) {
     if (!state.view || state.isOpening || this.changes > 0) return;
-    // An address that is copied by hand must not name anything but the screen either.
     if (this.link.hash && this.link.moment !== momentOf(state)) this.link.hash = '';
     const { hash } = this.link;
     const shown = hash ? location.search + hash : addressOf(state, location.search);

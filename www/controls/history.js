@@ -127,17 +127,27 @@ export class BrowserHistory {
   }
 
   async #reopen() {
+    const { key, runs } = this;
     /** @type {SavedRun | null} */
-    const stored = take(this.key);
-    const run = this.runs.get(this.key) ?? stored;
-    if (run) await this.session.reopen(run);
-    return Boolean(run);
+    const stored = take(key);
+    const run = runs.get(key) ?? stored;
+    if (!run) return false;
+    // The entry keeps its run until that is on screen, in case the page is left meanwhile.
+    runs.set(key, run);
+    try {
+      await this.session.reopen(run);
+    } catch (error) {
+      // The screen has another run, which must not take the place of this one.
+      this.#push(null, location.href);
+      throw error;
+    }
+    runs.delete(key);
+    return true;
   }
 
   /** Writes all runs to session storage. A browser that is leaving the page does not wait for the engine. */
   #store() {
-    const shown = savedRunOf(this.store.state);
-    this.runs.delete(this.key);
+    const shown = this.runs.has(this.key) ? null : savedRunOf(this.store.state);
     try {
       const stored = Object.keys(sessionStorage).filter((key) => key.startsWith(ENTRY));
       const outdated = [...this.runs.keys(), this.key, ...stored.sort().slice(0, -ENTRIES_MAX)];

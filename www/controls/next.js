@@ -66,13 +66,14 @@ export class Next {
     if (scenario && scenario === store.state.commentary?.lessonSwitch?.other)
       return session.startScenario(scenario);
     if (scenario !== undefined) return this.history.visit(scenario);
-    const { view, isRunningScript } = store.state;
+    const { view, isRunningScript, bookmark } = store.state;
     if (!view?.phase.running) {
       if (command?.type === 'move') return session.submitAndAnswer(command);
       return command ? session.submitAndShow(command) : session.nextPhase();
     }
     // Continue the running phase. The command may complete it at once, and the next phase must not start then.
     if (command) await session.submit(command);
-    return isRunningScript ? session.play() : session.runToPhase(view.phase.running);
+    const followsScript = isRunningScript && view.timeNs >= (bookmark?.reader.openingEndNs ?? 0);
+    return followsScript ? session.play() : session.runToPhase(view.phase.running);
   }
 }

@@ -48,7 +48,7 @@ export class Player {
     this.mayAwaitReader = false;
     /** Whether the run has stopped at an event since the last poll. */
     this.hasUnseenEvent = false;
-    /** The virtual time at which the run stops, after the last phase or a sentence; 0 if it does not. */
+    /** The virtual time at which the run stops, after the first or the last phase or a sentence; 0 if it does not. */
     this.endNs = 0;
     /** Virtual seconds per real second. */
     this.speed = 0;
@@ -240,8 +240,8 @@ export class Player {
   #stopIfDone() {
     const { stop, timeNs } = this.run.position;
     // The user does not see the first phase as a script, so Play continues after it, as after the other phases.
-    const isFirstPhase = timeNs === this.run.openingEndNs && !this.stopsAtPhaseEnd;
-    if (stop === 'scriptEnd' && isFirstPhase) return;
+    const endsOpening = stop === 'scriptEnd' && timeNs === this.run.openingEndNs;
+    if (endsOpening && !this.stopsAtPhaseEnd) return;
     if (stop === 'phaseEnd' || stop === 'scriptEnd' || stop === 'filmEnd') this.isPlaying = false;
     // Without a rule, the checkers object long before a client notices anything.
     if (stop === 'violation' && !this.run.commentary()?.ruleOff) this.isPlaying = false;
@@ -252,7 +252,7 @@ export class Player {
         this.endNs = newest.holdsNs;
       else this.isPlaying = false;
     }
-    if (stop === 'phaseEnd' && this.run.view().phase.completed === LAST_PHASE) {
+    if (endsOpening || (stop === 'phaseEnd' && this.run.view().phase.completed === LAST_PHASE)) {
       this.isPlaying = true;
       this.stopsAtPhaseEnd = false;
       this.endNs = timeNs + FIGURES_NS;
