@@ -9,6 +9,13 @@ export function illegibleTexts() {
   const sheet = new CSSStyleSheet();
   sheet.replaceSync('* { pointer-events: auto !important }');
   document.adoptedStyleSheets = [sheet];
+  // What lies under a bar that sticks to the window is only scrolled out of sight.
+  const bars = [...document.querySelectorAll('body *')].filter(
+    (it) => getComputedStyle(it).position === 'sticky',
+  );
+  const styles = bars.map((it) => /** @type {HTMLElement} */ (it).style);
+  for (const style of styles) style.position = 'static';
+  const scrolled = scrollY;
 
   /** The boxes of the letters, without the room above and below them. */
   const texts = [];
@@ -72,7 +79,11 @@ export function illegibleTexts() {
   for (const [i, { element, words, box }] of inSight.entries()) {
     for (const other of inSight.slice(i + 1))
       if (overlap(box, other.box)) faults.add(`"${words}" and "${other.words}" overlap`);
-    const y = (box.top + box.bottom) / 2;
+    // Only points within the window can be probed.
+    const middle = scrolled + (box.top + box.bottom) / 2;
+    if (middle < scrollY || middle >= scrollY + innerHeight - 1)
+      scrollTo(0, middle - innerHeight / 2);
+    const y = middle - scrollY;
     for (let x = box.left + 2; x < box.right - SLACK; x += STEP) {
       const stack = document.elementsFromPoint(x, y);
       const above = stack.slice(0, Math.max(0, stack.indexOf(element)));
@@ -87,5 +98,7 @@ export function illegibleTexts() {
     if (!part.textContent)
       faults.add(`${part.parentElement?.ariaLabel ?? nameOf(part)} has no text`);
   document.adoptedStyleSheets = [];
+  for (const style of styles) style.position = '';
+  scrollTo(0, scrolled);
   return [...faults];
 }
