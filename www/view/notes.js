@@ -10,11 +10,14 @@ import { partOf } from './scale.js';
 /** @import { State, View } from '../types.d.ts' */
 /** @import { Geometry } from './geometry.js' */
 
+const LINE_HEIGHT = 14;
+
 /**
  * @typedef {{
  *   d: string,
  *   look: string,
  *   text?: string,
+ *   secondLine?: string,
  *   at?: [x: number, y: number],
  *   anchor?: 'start' | 'middle' | 'end',
  * }} Note a path, and a text beside it
@@ -33,8 +36,8 @@ export function drawNotes(view, geometry, state) {
     ...(playing ? [] : nextPhaseNotes(view, geometry, state)),
     ...(invites ? switchNote(view, geometry) : []),
   ].map(
-    ({ look, d, text, at: [x, y] = [0, 0], anchor = 'start' }) =>
-      svg`<g class=${look}><path d=${d}></path><text x=${x} y=${y} text-anchor=${anchor}>${text}</text></g>`,
+    ({ look, d, text, secondLine, at: [x, y] = [0, 0], anchor = 'start' }) =>
+      svg`<g class=${look}><path d=${d}></path><text x=${x} y=${y} text-anchor=${anchor}>${text}${secondLine && svg`<tspan x=${x} dy=${LINE_HEIGHT}>${secondLine}</tspan>`}</text></g>`,
   );
 }
 
@@ -103,11 +106,15 @@ function nextPhaseNotes(view, geometry, state) {
   return newcomers.map((node) => {
     const { x, y, w, h } = geometry.chip(node - 1, row);
     const role = copies ? 'voter' : 'learner';
+    const text = fitting([`next: a ${role}`, `next: ${role}`], w, 12);
+    const [middle, baseline] = [x + w / 2, y + h / 2 + 4];
+    /** @type {Note} */
+    const box = { look, d: `M${x} ${y}h${w}v${h}h${-w}z`, anchor: 'middle' };
     // A learner's box is full, so its note stands below it.
-    const hasRoom = !copies || geometry.row(row).labelH > 0;
-    const text = hasRoom ? fitting([`next: a ${role}`, `next: ${role}`, role], w, 12) : '';
-    const at = /** @type {[number, number]} */ ([x + w / 2, copies ? y + h + 15 : y + h / 2 + 4]);
-    return { look, d: `M${x} ${y}h${w}v${h}h${-w}z`, text, at, anchor: 'middle' };
+    if (copies)
+      return geometry.row(row).labelH > 0 ? { ...box, text, at: [middle, y + h + 15] } : box;
+    if (text) return { ...box, text, at: [middle, baseline] };
+    return { ...box, text: 'next: ', secondLine: role, at: [middle, baseline - LINE_HEIGHT / 2] };
   });
 }
 
