@@ -7,7 +7,7 @@ import { nodeAtEnd } from '../selection.js';
 import { along, pathOf } from './geometry.js';
 
 /** @import { Message, State, View } from '../types.d.ts' */
-/** @import { Curve, Geometry } from './geometry.js' */
+/** @import { Curve, Geometry, Point } from './geometry.js' */
 
 /** @type {Record<Message['kind'], string>} */
 export const LETTERS = {
@@ -29,6 +29,8 @@ const DOTS_UP_TO = 0.12;
 const LINGER = 40;
 /** The position of a dot on its curve with reduced motion: after the middle, so that dots of both directions do not overlap. */
 const STILL_AT = 0.62;
+/** With reduced motion, a lettered dot takes the first of these positions that is `DOT_GAP` pixels from the other dots. */
+const [STILL_PLACES, DOT_GAP] = [[STILL_AT, 0.5, 0.74, 0.38, 0.86, 0.26, 0.14], 16];
 /** The smoothing factor: the fraction of its weight that a curve keeps from the last frame. */
 const MEMORY = 0.92;
 /** Smaller changes of a curve's width cannot be seen, and each one costs a repaint. */
@@ -73,6 +75,7 @@ export class Messages {
       arc.chosen = arc.link === link;
     }
     const isMoving = state.playing || state.isServing;
+    const taken = state.reducedMotion && state.isDetailed ? [] : null;
     for (const [id, dot] of this.dots) {
       // labels.js shows the losses that the engine reports.
       if (dot.hasEnded(state.drawnNs, isMoving) || (dot.lost && state.sceneDetails)) {
@@ -82,7 +85,7 @@ export class Messages {
       }
       const isChosen = kind === 'message' && id === chosen;
       if (showsWidths) dot.remove();
-      else dot.draw(this.dotRoot, state, isChosen);
+      else dot.draw(this.dotRoot, state, isChosen, taken);
       dot.arc.dotCount += 1;
       dot.arc.chosen ||= isChosen;
     }
@@ -313,10 +316,14 @@ class Dot {
    * @param {SVGGElement} root
    * @param {State} state
    * @param {boolean} chosen
+   * @param {Point[] | null} taken the places of the dots drawn before, if this one must avoid them
    */
-  draw(root, state, chosen) {
+  draw(root, state, chosen, taken) {
     const { shard, reply, ok } = this.message;
-    const { x, y } = along(this.arc.curve, progressOf(this.message, state));
+    const { curve } = this.arc;
+    const free = taken && freePlace(curve, taken);
+    const { x, y } = free ?? along(curve, progressOf(this.message, state));
+    taken?.push({ x, y });
     if (!this.element) {
       this.element = this.#make();
       root.append(this.element);
@@ -331,6 +338,12 @@ class Dot {
     setAttribute(this.element, 'aria-pressed', String(chosen));
   }
 }
+
+/** @type {(curve: Curve, taken: Point[]) => Point | undefined} */
+const freePlace = (curve, taken) =>
+  STILL_PLACES.map((part) => along(curve, part)).find(({ x, y }) =>
+    taken.every((it) => Math.hypot(it.x - x, it.y - y) >= DOT_GAP),
+  );
 
 /** @param {Message} message */
 function describeMessage({ kind, reply, ok, from, to, summary }) {
