@@ -5,7 +5,7 @@ import { embeddedReport, hasFilm, isRecorded } from '../engine/embedded.js';
 import { html, render } from '../vendor/lit-html.js';
 
 /** The elements that need an engine, and not just a film. */
-const FILMED = ['share', 'digest', 'tab-futures', 'tab-compare', 'tab-script'];
+const FILMED = ['share', 'undo', 'digest', 'tab-futures', 'tab-compare', 'tab-script'];
 
 /** The elements that need a simulation. */
 const SIMULATED = [
@@ -16,6 +16,7 @@ const SIMULATED = [
   'step-back',
   'play',
   'step-forward',
+  'undo',
   'digest',
   'tab-messages',
   'tab-clients',
