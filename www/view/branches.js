@@ -20,6 +20,8 @@ export class Branches {
     this.drawn = '';
     /** @type {Branch[]} */
     this.seen = [];
+    /** Identifies the branch that the list last scrolled to, and what its height depends on. */
+    this.inSight = '';
     watchSize(byId('timeline'), ({ width }) => {
       this.width = Math.floor(width);
     });
@@ -40,6 +42,12 @@ export class Branches {
       repeat(branches, id, (branch) => this.#drawBranch(branch, scale, playing)),
       this.root,
     );
+    const index = branches.findIndex(({ current }) => current);
+    const item = /** @type {HTMLElement | undefined} */ (this.root.children[index]);
+    const shown = JSON.stringify([branches[index]?.id, branches[index]?.name, this.width]);
+    // `scrollIntoView` would scroll the page, too.
+    if (item && shown !== this.inSight) this.root.scrollTop = item.offsetTop - this.root.offsetTop;
+    this.inSight = shown;
   }
 
   /**
@@ -61,7 +69,7 @@ export class Branches {
     const outcome = current && playing ? 'playing' : describeOutcome(result);
     return html`<li aria-current=${current ? 'true' : nothing}>
       <span>
-        <button type="button" class="visit" title=${outcome} @click=${visit}><b>${name}</b> <small>${outcome}</small></button>
+        <button type="button" class="visit" @click=${visit}><b>${name}</b> <small>${outcome}</small></button>
         <button type="button" class="icon" aria-label=${change.label} @click=${change.act}>${change.sign}</button>
       </span>
       <svg width=${width} height=${HEIGHT} aria-hidden="true" @click=${visit}>

@@ -13,7 +13,7 @@ import { hasKeys, ticks } from './scale.js';
 /** The time spans that the user can choose, and the default. */
 const [SPANS_NS, SPAN_NS] = [[5e6, 10e6, 20e6, 50e6, 200e6, 1e9, 5e9], 200e6];
 /** Room on the right for names, and below for times. */
-const [RIGHT, BELOW] = [60, 20];
+const [RIGHT, BELOW] = [68, 20];
 /** The fraction of its lane that a bar fills, and its maximum and minimum height. */
 const [BAR_PART, BAR_MAX, BAR_MIN] = [0.72, 30, 2];
 /** The minimum width of a bar, so that it stays visible. */
