@@ -1,8 +1,8 @@
 // What one sees is true and can be reached on every screen: phones, zoomed laptops, and frames.
 
-import { atSize, button, expect, open, runPhases, test } from './scope.js';
+import { atSize, button, expect, open, openTab, runPhases, showEverything, test } from './scope.js';
 
-/** @import { Page } from '@playwright/test' */
+/** @import { Locator, Page } from '@playwright/test' */
 
 /**
  * For each node, the horizontal middles of its name, its switch and its replicas.
@@ -116,5 +116,99 @@ test('nothing shifts while the page loads', async ({ page }) => {
     await page.setViewportSize({ width, height: 900 });
     await open(page);
     expect(await page.evaluate(() => Reflect.get(globalThis, 'shifts'))).toBeLessThan(0.01);
+  }
+});
+
+/**
+ * Expects that all of a control is in the window, and that nothing lies on it.
+ * @param {Locator} control
+ */
+async function expectReachable(control) {
+  await expect(control).toBeInViewport({ ratio: 0.99 });
+  const covers = () =>
+    control.evaluate((it) => {
+      const { x, y, width, height } = it.getBoundingClientRect();
+      return [0.15, 0.5, 0.85]
+        .map((part) => document.elementFromPoint(x + width * part, y + height * part))
+        .filter((top) => !it.contains(top))
+        .map((top) => top?.outerHTML.slice(0, 80));
+    });
+  await expect.poll(covers).toEqual([]);
+}
+
+for (const [width, height, address] of /** @type {const} */ ([
+  [375, 667, ''],
+  [1280, 600, ''],
+  [320, 568, ''],
+  [360, 640, ''],
+  [640, 360, ''],
+  [768, 1024, ''],
+  [1440, 900, ''],
+  [375, 553, 'lecture&'],
+  [1280, 720, 'lecture&'],
+  [900, 360, 'embed&'],
+])) {
+  const title = `Undo takes back a command at ${width} × ${height} ${address}`;
+  test(title, address ? { tag: '@nightly' } : atSize(width, height), async ({ page }) => {
+    await page.setViewportSize({ width, height });
+    await open(page, `?${address}speed=100`);
+    await runPhases(page, 1);
+    await button(page, 'Crash n2').click();
+    await button(page, 'Restart n2').waitFor();
+    for (const control of await page.locator('.transport button:visible, .whole > *').all())
+      await expectReachable(control);
+    await expectReachable(page.locator('#undo'));
+    await page.locator('#undo').click();
+    await expect(button(page, 'Crash n2')).toBeVisible();
+    expect(await page.evaluate(() => document.documentElement.scrollWidth)).toBe(width);
+  });
+}
+
+for (const [width, height] of /** @type {const} */ ([
+  [375, 667],
+  [1280, 600],
+  [768, 1024],
+  [1280, 800],
+])) {
+  const title = `with a panel open, the main button and playback stay in reach at ${width} × ${height}`;
+  test(title, atSize(width, height), async ({ page }) => {
+    await open(page, '?speed=100#scenario=why-joint-off');
+    await page.getByTestId('prediction').waitFor();
+    await openTab(page, 'Messages');
+    await page.setViewportSize({ width, height });
+    for (const isDetailed of [false, true]) {
+      if (isDetailed) await showEverything(page);
+      await page.evaluate(() => scrollTo(0, 0));
+      for (const id of ['#next', '#play', '#undo']) await expectReachable(page.locator(id));
+    }
+  });
+}
+
+test('on a phone, the Share sheet can be closed wherever it is scrolled to', async ({ page }) => {
+  await page.setViewportSize({ width: 375, height: 553 });
+  await open(page);
+  await button(page, 'Share').click();
+  const [sheet, close] = [page.getByRole('dialog'), button(page, 'Close')];
+  await sheet.getByText('What must hold in the Rust test').click();
+  for (const top of [0, 10_000]) {
+    await sheet.evaluate((it, y) => it.scrollTo(0, y), top);
+    await expectReachable(close);
+  }
+  expect(await sheet.evaluate((it) => it.scrollTop)).toBeGreaterThan(50);
+  await close.click();
+  await expect(sheet).toBeHidden();
+});
+
+test('at every width, an empty place says that its learner is yet to come', async ({ page }) => {
+  await open(page);
+  await runPhases(page, 2);
+  const notes = page.locator('.layer-notes .next[class*="hue-"]');
+  for (const width of [320, 375, 480, 768, 1440]) {
+    await page.setViewportSize({ width, height: 667 });
+    await page.waitForFunction(() => {
+      const stage = document.querySelector('.stage');
+      return Math.abs((stage?.clientWidth ?? 0) - (stage?.firstElementChild?.clientWidth ?? 0)) < 9;
+    });
+    await expect(notes).toHaveText([/^next: (a )?learner$/, /^next: (a )?learner$/]);
   }
 });
