@@ -127,3 +127,36 @@ fn a_run_with_other_options_is_named() {
     let text = ScriptFile::format_recording(&run.recording());
     assert_eq!(text, "option read_policy = lease\noption far_nodes = n4\n");
 }
+
+#[test]
+fn a_typo_gets_the_nearest_word() {
+    for (line, meant) in [
+        ("carsh n1", "crash"),
+        ("crsh n1", "crash"),
+        ("crassh n1", "crash"),
+        ("carhs n1", "crash"),
+        ("raed 1", "read"),
+        ("wirte 1 2", "write"),
+        ("hael", "heal"),
+        ("spilt shard_a 101", "split"),
+        ("mvoe shard_a n1 n2", "move"),
+        ("pahse 1", "phase"),
+        ("rstrat n1", "restart"),
+        ("isloat n1", "isolate"),
+        ("seperete groups=n1", "separate"),
+        ("transfer_laeder shard_a n2", "transfer_leader"),
+        ("tranfser shard_a n2", "transfer"),
+        ("kil n1", "kill"),
+        ("wiat 1 s", "wait"),
+        ("aftre 1 s crash n1", "after"),
+        ("wehn split_applied heal", "when"),
+        ("optoin clients = 2", "option"),
+    ] {
+        let error = ScriptFile::parse(line).expect_err(line).to_string();
+        assert!(error.ends_with(&format!("did you mean \"{meant}\"?")), "{line}: {error}");
+    }
+    for line in ["explode n1", "foo", "after 1 s at 2 s heal", "wait 1 s when split_applied"] {
+        let error = ScriptFile::parse(line).expect_err(line).to_string();
+        assert!(!error.contains("did you mean"), "{line}: {error}");
+    }
+}

@@ -95,6 +95,9 @@ const ALIASES: &[(&str, &str)] = &[
     ("caption", "say"),
 ];
 
+/// The words besides commands with which a line can begin.
+const KEYWORDS: [&str; 5] = ["wait", "after", "at", "when", "option"];
+
 /// Words that can mean several commands.
 const AMBIGUOUS: &[(&str, &str)] = &[
     ("stop", "\"crash\" or \"pause\""),
@@ -255,7 +258,9 @@ fn no_command(word: &str) -> String {
             "write \"at\" or \"after\" before \"{word}\", for example: at 2 s crash n1"
         );
     }
-    if let Some(close) = closest(word, Command::NAMES) {
+    let mut first_words = [Command::NAMES, &KEYWORDS].concat();
+    first_words.extend(ALIASES.iter().map(|(alias, _)| alias));
+    if let Some(close) = closest(word, &first_words) {
         return format!("there is no command \"{word}\": did you mean \"{close}\"?");
     }
     let known = Command::NAMES.join(", ");

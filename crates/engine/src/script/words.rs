@@ -123,11 +123,14 @@ pub(super) fn nanoseconds(number: &str, scale: u64) -> Result<u64, String> {
     Ok(total)
 }
 
-/// The candidate that was probably meant by `word`, if one is close enough.
+/// The candidate that was probably meant by `word`, if one is close enough: about one letter in three may be wrong,
+/// missing, extra or swapped with the next.
 pub(super) fn closest<'a>(word: &str, candidates: &[&'a str]) -> Option<&'a str> {
-    let distance = |candidate: &&&str| strsim::levenshtein(word, candidate);
-    let best = candidates.iter().filter(|it| word.len() <= it.len() * 4).min_by_key(distance)?;
-    (distance(&best) <= word.len() / 3).then_some(*best)
+    let distance = |candidate: &&&str| strsim::osa_distance(word, candidate);
+    // `pahse` is as close to `pause` as to `phase`, but has only the letters of the latter.
+    let rank = |it: &&&str| (distance(it), word.chars().filter(|c| !it.contains(*c)).count());
+    let best = candidates.iter().filter(|it| word.len() <= it.len() * 4).min_by_key(rank)?;
+    (1..=(word.len().max(best.len()) + 1) / 3).contains(&distance(&best)).then_some(*best)
 }
 
 #[cfg(test)]
