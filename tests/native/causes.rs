@@ -6,7 +6,7 @@
 
 use shardscope_core::runtime::{Runtime, WakeOrder};
 use shardscope_replay_study::ReplayStudy;
-use shardscope_sim::{CauseSearch, Options, Recording, Symptom};
+use shardscope_sim::{CauseSearch, Options, Recording, ReportSection, Scenario, Symptom};
 
 use crate::run::run;
 
@@ -98,4 +98,23 @@ fn a_slow_operation_has_a_cause_without_an_outage() {
         enough.contains(&"cut_off n1 from=clients") && !enough.contains(&"isolate n5"),
         "{enough:?}"
     );
+}
+
+/// With held timers, an election that deposes a leader starts an outage too. But that is another one.
+#[test]
+fn a_command_during_an_outage_prolongs_it_and_is_not_its_cause() {
+    let options = Scenario::named("classroom").expect("it is built in").options(7);
+    let answer = |script: &str| {
+        let script = format!("after 100 ms hold_timers; after 1 ms crash n1; {script}; wait 1 s");
+        let search = search(&run(&options, &script).recording()).expect("nobody leads");
+        ReportSection::of_causes(&search).text[0].replace('\u{a0}', " ")
+    };
+    let split_vote = "after 200 ms separate groups=n1,n2,n3; at 3020 ms elect shard_a n2; \
+                      after 5 ms elect shard_a n5";
+    let text = answer(&format!("{split_vote}; after 1 s heal; after 1 s elect shard_a n3"));
+    assert!(text.contains("\"crash n1\" at 0.101 s") && !text.contains("elect"), "{text}");
+    let text = answer("at 1 s crash n2; at 2 s crash n3; release_timers");
+    let (cause, later) = text.split_once(". ").expect(&text);
+    assert_eq!(cause, "The cause is \"crash n1\" at 0.101 s");
+    assert!(later.ends_with("at 2.000 s came later, and prolonged the outage."), "{text}");
 }

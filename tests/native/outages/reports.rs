@@ -98,7 +98,8 @@ fn a_short_outage_does_not_hide_a_long_time_without_a_leader() {
     let expected = [
         "Its keys had a leader all the time",
         "The longest time without a working leader (keys ",
-        "are both needed",
+        "The cause is \"crash n1\"",
+        "came later, and prolonged the outage",
         "\"five replicas\" helps most",
     ];
     let text = text(script);

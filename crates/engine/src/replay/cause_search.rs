@@ -7,13 +7,14 @@
 //! because an option that protects against a fault would otherwise hide that the fault is needed.
 //!
 //! The search is about one failure, its [`Subject`]. All replays leave out the faults that came after it. They ignore
-//! outages of other keys, and those that end before the last command that can have caused it.
+//! outages of other keys, those that end before the last command that can have caused it, and those that begin with a
+//! later command. A command that was given during an outage can prolong it, but is never its cause.
 //!
 //! The search only holds data, as a [`DecisionSearch`](super::DecisionSearch) does: the caller runs the replays.
 
 use serde::{Deserialize, Serialize};
 
-use super::change::{SAME_KEYS, SINCE};
+use super::change::{SAME_KEYS, SINCE, UNTIL};
 use super::{ConfidenceInterval, MeasuredReplay, Removal, ReplayPlan, Subject, Symptom};
 use crate::cluster::RunOptions;
 use crate::script::command_text;
@@ -167,9 +168,7 @@ impl CauseSearch {
         let (earlier, later): (Vec<Removal>, Vec<Removal>) =
             plan.removals().into_iter().partition(|removal| removal.time_ns <= end_ns);
         let later = later.iter().map(|removal| removal.command).collect();
-        // A fault can come shortly after the last acknowledgement.
-        let latest_ns =
-            subject.filter(|one| one.is_preceded).map_or(0, |one| one.from_ns + OUTAGE_MIN_NS);
+        let latest_ns = subject.filter(|one| one.is_preceded).map_or(0, Subject::latest_cause_ns);
         let times = earlier.iter().map(|removal| removal.time_ns);
         let since_ns = times.filter(|ns| *ns <= latest_ns).max().unwrap_or(0);
         let is_unmeasured = subject.is_some() && outcome.outcome.violations == 0;
@@ -196,7 +195,15 @@ impl CauseSearch {
         let since_ns = unmeasured.map_or(self.since_ns, |subject| subject.from_ns);
         let since = (since_ns > 0).then(|| format!("{SINCE}{since_ns};"));
         let keys = self.subject.and_then(|subject| subject.keys).map(|_| format!("{SAME_KEYS};"));
-        later.into_iter().chain(since).chain(keys).collect()
+        let next = self.removals.iter().find(|it| self.is_during_outage(&it.removal));
+        // The outage of that command would begin at the last acknowledgement, shortly before it.
+        let until = next.map(|it| format!("{UNTIL}{};", it.removal.time_ns - OUTAGE_MIN_NS / 2));
+        [later, since, until, keys].into_iter().flatten().collect()
+    }
+
+    /// Whether the outage had already begun when a command was given.
+    pub(crate) fn is_during_outage(&self, removal: &Removal) -> bool {
+        self.subject.is_some_and(|subject| removal.time_ns > subject.latest_cause_ns())
     }
 
     /// The search as text.
@@ -232,10 +239,12 @@ impl CauseSearch {
         &self.removals
     }
 
-    /// The commands without which the outcome is rarer, in the order in which they were given.
+    /// The commands before the outcome without which it is rarer, in the order in which they were given.
     #[must_use]
     pub fn causes(&self) -> Vec<&RemovedCommand> {
-        self.with_verdict(Verdict::Rarer)
+        let mut causes = self.with_verdict(Verdict::Rarer);
+        causes.retain(|cause| !self.is_during_outage(&cause.removal));
+        causes
     }
 
     /// The commands that cannot be left out, because others are refused then.

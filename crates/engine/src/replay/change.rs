@@ -28,6 +28,8 @@ pub(super) const DRAIN: &str = "drain";
 pub(super) const CATCH_UP: &str = "catch_up";
 /// The prefix of a time in nanoseconds. Outages that end before that time do not count.
 pub(super) const SINCE: &str = "since ";
+/// The prefix of a time in nanoseconds. Outages that begin after that time do not count.
+pub(super) const UNTIL: &str = "until ";
 /// Only outages on the keys of the run's worst outage count.
 pub(super) const SAME_KEYS: &str = "same_keys";
 /// The prefix of a command that is given before all faults.
@@ -42,6 +44,7 @@ impl<O: RunOptions> ReplayPlan<O> {
     /// * `drain`: each leader hands over its shards one second before it is stopped.
     /// * `catch_up`: after a crash or a move, no node is stopped until all replicas have caught up.
     /// * `since 5000000000`: outages that end before this time of the run, in nanoseconds, do not count.
+    /// * `until 5000000000`: nor do those that begin after this time.
     /// * `same_keys`: only outages on the keys of the run's worst outage count.
     /// * `without 3 5` leaves out commands of the run: see [`removals`](Self::removals).
     ///
@@ -53,6 +56,7 @@ impl<O: RunOptions> ReplayPlan<O> {
         let mut changed = self.clone();
         changed.options = change.options;
         changed.since_ns = change.since_ns.max(self.since_ns);
+        changed.until_ns = change.until_ns.or(self.until_ns);
         changed.has_same_keys |= change.has_same_keys;
         changed.leave_out(&change.left_out)?;
         if let Some(at) = self.last_faults() {
@@ -210,6 +214,7 @@ struct Change<O> {
     /// Commands to give before all faults.
     first_commands: Vec<ScriptStep>,
     since_ns: u64,
+    until_ns: Option<u64>,
     has_same_keys: bool,
     drains: bool,
     catches_up: bool,
@@ -244,6 +249,8 @@ impl<O: RunOptions> Change<O> {
             })?;
         } else if let Some(ns) = text.strip_prefix(SINCE).and_then(|ns| ns.parse().ok()) {
             self.since_ns = ns;
+        } else if let Some(ns) = text.strip_prefix(UNTIL).and_then(|ns| ns.parse().ok()) {
+            self.until_ns = Some(ns);
         } else if text == SAME_KEYS {
             self.has_same_keys = true;
         } else if text == DRAIN {

@@ -76,6 +76,8 @@ pub struct ReplayPlan<O> {
     /// Outages that end before this time of the run do not count.
     #[serde(default)]
     pub(super) since_ns: u64,
+    /// Outages that begin after this time of the run do not count.
+    pub(super) until_ns: Option<u64>,
     /// Whether only the outages of the subject's keys count.
     #[serde(default)]
     pub(super) has_same_keys: bool,
@@ -181,6 +183,7 @@ impl<O: RunOptions> ReplayPlan<O> {
             has_lost_leader: run.interruptions().iter().any(has_lost_leader),
             subject: Subject::of(run),
             since_ns: 0,
+            until_ns: None,
             has_same_keys: false,
             skips_repairs: false,
         }
@@ -368,21 +371,22 @@ impl<O: RunOptions> ReplayPlan<O> {
         while now_ns(run) < end_ns + patience_ns && run.interruptions().iter().any(lasts) {
             advance(run, end_ns + patience_ns);
         }
-        let from = Moment { time_ns: from.time_ns.max(self.since_in(run)), ..from };
+        let from = Moment { time_ns: from.time_ns.max(self.time_in(run, self.since_ns)), ..from };
+        let until_ns = self.until_ns.map_or(end_ns, |ns| end_ns.min(self.time_in(run, ns)));
         let keys = self.subject.and_then(|subject| subject.keys).filter(|_| self.has_same_keys);
-        let mut outcome = ReplayOutcome::between(run, from, end_ns, keys);
+        let mut outcome = ReplayOutcome::between(run, from, until_ns, keys);
         outcome.is_refused = refusal.is_some();
         outcome.happened.extend(refusal);
         outcome
     }
 
-    /// The time in a replay that corresponds to `since_ns`. Phases have other durations there.
-    fn since_in(&self, replay: &O::Cluster) -> u64 {
-        let Some(last) = self.phase_ends.iter().rposition(|end| *end < self.since_ns) else {
-            return self.since_ns;
+    /// The time in a replay that corresponds to a time of the run. Phases have other durations there.
+    fn time_in(&self, replay: &O::Cluster, time_ns: u64) -> u64 {
+        let Some(last) = self.phase_ends.iter().rposition(|end| *end < time_ns) else {
+            return time_ns;
         };
         let own = phase_ends(&replay.log().major_events_since(0)).get(last).copied();
-        own.map_or(self.since_ns, |end_ns| end_ns + self.since_ns - self.phase_ends[last])
+        own.map_or(time_ns, |end_ns| end_ns + time_ns - self.phase_ends[last])
     }
 }
 

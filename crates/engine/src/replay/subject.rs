@@ -3,12 +3,13 @@
 use serde::{Deserialize, Serialize};
 
 use crate::cluster::SimulatedCluster;
+use crate::view::OUTAGE_MIN_NS;
 
 /// The worst failure of a run, if it has a time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Subject {
     pub(crate) from_ns: u64,
-    /// When it ended. Later commands cannot have caused it.
+    /// When it ended. Later commands had no effect on it.
     pub(crate) to_ns: Option<u64>,
     /// Whether it is an inferred interval without a working leader, rather than an outage or a violation.
     pub(crate) is_inferred: bool,
@@ -20,6 +21,11 @@ pub(crate) struct Subject {
 }
 
 impl Subject {
+    /// The last time at which a command can have caused it. A fault can come shortly after the last acknowledgement.
+    pub(super) fn latest_cause_ns(self) -> u64 {
+        self.from_ns + OUTAGE_MIN_NS
+    }
+
     /// The first violation, or else the longest ongoing interruption, or else the longest one.
     pub(super) fn of(run: &impl SimulatedCluster) -> Option<Self> {
         if let Some(violation) = run.violations().first() {

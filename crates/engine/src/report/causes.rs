@@ -133,6 +133,9 @@ fn answer(search: &CauseSearch) -> String {
     let is_partial =
         search.causes().iter().any(|cause| 4 * cause.replays.matching > cause.replays.counted);
     let (enough, untested) = (search.enough(), search.untestable());
+    // The commands are in the order of their times.
+    let (enough, later) =
+        enough.split_at(enough.partition_point(|it| !search.is_during_outage(it)));
     let are_needed = match &needed[..] {
         [] if untested.is_empty() && !enough.is_empty() => {
             "No single command is needed: several can lead to such a failure.".into()
@@ -145,14 +148,22 @@ fn answer(search: &CauseSearch) -> String {
         [_, _] => format!("{} are both needed.", names(&needed)),
         _ => format!("{} are all needed.", names(&needed)),
     };
-    let are_enough = match &enough[..] {
-        [] => "It also happens if all of these commands are left out.".into(),
+    let are_enough = match enough {
+        [] if later.is_empty() => "It also happens if all of these commands are left out.".into(),
+        [] => "It begins even without these commands.".into(),
         _ if enough == needed => String::new(),
         _ if !needed.iter().all(|one| enough.contains(one)) => {
             let others = group(&search.without_others().0);
-            format!("But without {others}, this is enough: {}.", names(&enough))
+            format!("But without {others}, this is enough: {}.", names(enough))
         }
-        _ => format!("This is enough for {}: {}.", outcome(search.symptom()), names(&enough)),
+        _ if later.is_empty() => {
+            format!("This is enough for {}: {}.", outcome(search.symptom()), names(enough))
+        }
+        _ => format!("This is enough to start it: {}.", names(enough)),
+    };
+    let prolong = match later {
+        [] => String::new(),
+        _ => format!("{} came later, and prolonged the outage.", names(later)),
     };
     let are_unknown = match &untested[..] {
         [] => String::new(),
@@ -161,6 +172,7 @@ fn answer(search: &CauseSearch) -> String {
             names(&untested)
         ),
     };
-    let sentences = [are_needed, are_enough, are_unknown].into_iter().filter(|s| !s.is_empty());
+    let sentences =
+        [are_needed, are_enough, prolong, are_unknown].into_iter().filter(|s| !s.is_empty());
     sentences.collect::<Vec<_>>().join(" ")
 }
