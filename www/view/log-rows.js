@@ -197,7 +197,7 @@ function labelsOf({ nodes, counted, needed, claim, isOfOldTerm, isReplaced }, na
     : [': a majority ✓', ' ✓'];
   const open =
     counted.length < needed ? [`, but ${needed} are needed`, `, needs ${needed}`] : enough;
-  const [long, short] = isReplaced ? ['. The leader has another one', ', replaced'] : open;
+  const [long, short] = isReplaced ? ['. The new leader lacks it', ', replaced'] : open;
   const [voters, who] = [name && `${name} voters `, counted.map(nodeName).join(', ')];
   const whole = voters + count + (name && who ? ` (${who})` : ` ${claim}`) + long;
   return [whole, voters + count + short, `${name} ${count}${short}`, `${name} ${count}`];

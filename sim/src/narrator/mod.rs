@@ -35,7 +35,7 @@ use crate::cluster::Cluster;
 use crate::command::Command;
 use crate::observer::ClusterHistory;
 use crate::phase::PhasePlan;
-use crate::stage::{Exchange, LessonPast, Subject};
+use crate::stage::{Exchange, LessonPast, Subject, Which};
 use crate::view::{CaptionView, View};
 pub use commentary::{ChallengeView, Commentary};
 pub(crate) use commentary::{Context, Goal, PhaseState};
@@ -44,6 +44,7 @@ pub use lesson_view::LessonView;
 pub(crate) use lesson_view::{RuleView, SwitchView};
 use measurements::Measurement;
 pub(crate) use measurements::Measurements;
+pub(crate) use nodes::Nodes;
 pub(crate) use outline::{Cue, Ending, Impact, Outline, Stop, Variant, Words};
 pub use phases::CaptionTimes;
 use prediction::PredictionView;
@@ -309,11 +310,22 @@ impl Narrator {
             _ => Part::Passing,
         };
         let mut sentence = wording::of(step);
+        let entry = || sentence.subject?.find_entry(cluster);
+        if sentence.topic == Topic::ProposeSplit && entry().is_none() {
+            // A leader that is handing over refuses its own proposal.
+            return;
+        }
         if matches!(step, Step::Move(_, MoveStep::Done { .. } | MoveStep::Leads(_)))
             && self.changes.is_commanded
         {
             // A person wants to see what the command has gained.
             (sentence.hold, sentence.subject) = (wording::FIGURES, Some(Subject::Load));
+        }
+        if let Step::Request(Exchange { entry: Some((shard, index)), .. }, _) = *step
+            && self.shows_every_entry()
+        {
+            // The logs can also have retries of this write, and later writes.
+            sentence.subject = Some(Subject::Entry(shard, Which::At(index)));
         }
         if cluster.holds_timers() && matches!(step, Step::Election(_, ElectionStep::Won(_))) {
             // A person can act after the winner has flushed its first entry, and before a follower has it.

@@ -10,7 +10,7 @@ use shardscope_engine::statements::list;
 pub(crate) struct Nodes(u32);
 
 impl Nodes {
-    pub(super) fn of(nodes: &[NodeId]) -> Self {
+    pub(crate) fn of(nodes: &[NodeId]) -> Self {
         nodes.iter().copied().collect()
     }
 

@@ -88,6 +88,12 @@ impl Requests {
     pub(super) fn note(&mut self, event: &Event, cluster: &Cluster) -> Option<Step> {
         let is_alone = self.pending.len() == 1;
         let first = self.pending.front_mut()?;
+        if let EventKind::WriteApplied { client: CLIENT, serial, shard, index, fresh: true, .. } =
+            event.kind
+            && first.serial == Some(serial)
+        {
+            first.entry = Some((shard, index));
+        }
         match event.kind {
             EventKind::Invoked { client: CLIENT, serial, key, operation } => {
                 self.has_begun = (key, operation) == (first.key, first.operation);

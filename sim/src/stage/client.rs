@@ -66,6 +66,8 @@ pub(crate) struct Exchange {
     pub(crate) serial: Option<u64>,
     /// The last replica that it reached.
     pub(crate) reached: Option<(NodeId, ShardId)>,
+    /// The shard and the index of the entry that has carried out a write.
+    pub(crate) entry: Option<(ShardId, u64)>,
     /// Whether a leader was elected while it waited.
     pub(crate) saw_election: bool,
     /// The time of its command.
@@ -83,6 +85,7 @@ impl Exchange {
             missed_value: None,
             serial: None,
             reached: None,
+            entry: None,
             saw_election: false,
             since: Time::ZERO,
             took_ns: 0,

@@ -124,7 +124,8 @@ impl Source<'_> {
         let logs =
             replicas.flat_map(|it| self.tail(it).into_iter().chain(self.lost_entry(it).cloned()));
         let mut all: Vec<Entry> = logs.filter(is_notable).collect();
-        all.sort_by_key(|it| (it.log_id.index, it.log_id));
+        // As in Raft, a later term is newer than a higher index.
+        all.sort_by_key(|it| it.log_id);
         // A leader without a majority appends each retry again.
         all.dedup_by(|next, first| {
             content(next) == content(first) && next.log_id.leader_id == first.log_id.leader_id
@@ -167,7 +168,7 @@ impl Source<'_> {
         let (note, state) = match self.skipped(replica, &entry).filter(|_| index <= replica.applied)
         {
             Some(word) => (word, EntryState::Void),
-            None if self.conflicts(replica, &entry) => {
+            None if self.conflicts(ShardId(replica.shard), &entry) => {
                 ("conflict", if state == EntryState::Open { EntryState::Doomed } else { state })
             }
             None if had_others && self.entries.iter().any(is_replaced)
@@ -186,10 +187,10 @@ impl Source<'_> {
         Some(row(entry.log_id.leader_id.term, content(&entry), note, state))
     }
 
-    /// Whether another replica has committed an entry that excludes this one.
-    fn conflicts(&self, own: &ReplicaView, entry: &Entry) -> bool {
+    /// Whether a replica has committed an entry that excludes this one.
+    pub(super) fn conflicts(&self, shard: ShardId, entry: &Entry) -> bool {
         let (index, term) = (entry.log_id.index, entry.log_id.leader_id.term);
-        self.replicas(ShardId(own.shard)).any(|other| {
+        self.replicas(shard).any(|other| {
             let at = index.min(other.committed);
             let theirs = self.read(other, at).map(|it| it.log_id.leader_id.term);
             theirs.is_some_and(|theirs| theirs > term || at == index && theirs != term)

@@ -7,6 +7,7 @@ use super::{Source, Subject};
 use crate::view::{ReplicaView, RoleView};
 use shardscope_core::id::{NodeId, ReplicaId, ShardId};
 use shardscope_core::raft::types::{Entry, EntryPayload, Membership};
+use shardscope_core::traffic::Traffic;
 
 /// A set of voters, of which a majority is needed. A joint configuration has two.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -24,7 +25,7 @@ pub struct Quorum {
     pub claim: String,
     /// Whether a majority does not commit the entry, because it is from an older term than the leader.
     pub is_of_old_term: bool,
-    /// Whether a later leader has another entry in its place, so that no count can commit it.
+    /// Whether the log of a later leader excludes the entry, so that no count can commit it.
     pub is_replaced: bool,
 }
 
@@ -39,16 +40,19 @@ impl Source<'_> {
                 known.max_by_key(|(it, _)| (counts(it), it.role == RoleView::Leader, it.last_log));
             best.map(|(_, membership)| membership)
         };
+        let leaders = || self.replicas(shard).filter(|it| it.role == RoleView::Leader);
         let is_of_old_term = entry.is_some_and(|entry| {
             let (index, term) = (entry.log_id.index, entry.log_id.leader_id.term);
             let committed = self.lesson.and_then(|past| past.committed.get(&shard));
             self.replicas(shard).map(|it| &it.committed).chain(committed).all(|it| *it < index)
                 && self.replicas(shard).any(|it| it.term > term)
+                // A candidate that nobody hears does not stop the leader.
+                && leaders().map(|it| it.term).max() != Some(term)
         });
         let is_replaced = entry.is_some_and(|entry| {
-            let leaders = self.replicas(shard).filter(|it| it.role == RoleView::Leader);
-            let mut rivals = leaders.filter_map(|it| self.read(it, entry.log_id.index));
+            let mut rivals = leaders().filter_map(|it| self.read(it, entry.log_id.index));
             rivals.any(|it| it.log_id.leader_id.term > entry.log_id.leader_id.term)
+                || self.conflicts(shard, entry)
         });
         let count =
             |membership: Option<Membership>, claim: &str, counts: &dyn Fn(&ReplicaView) -> bool| {
@@ -122,18 +126,19 @@ impl Source<'_> {
         voter.node == node.0 || replicas.any(|it| it.node == node.0 && has_granted(it) && knows(it))
     }
 
-    /// The working voters of the side that has the most, and what their count means.
+    /// The most working voters that one of them reaches, and what their count means.
     fn working_side(&self, shard: ShardId) -> (Vec<u16>, &'static str) {
-        let sides = self.cluster.connected_groups();
-        let working = |side: &Vec<u16>| -> Vec<&ReplicaView> {
-            self.replicas(shard).filter(|it| side.contains(&it.node) && self.works(it)).collect()
+        let working =
+            self.replicas(shard).filter(|it| it.role != RoleView::Learner && self.works(it));
+        let working: Vec<u16> = working.map(|it| it.node).collect();
+        let passes =
+            |from, to| self.cluster.wire.passes(&Traffic::between(NodeId(from), NodeId(to)));
+        let reached = |own: &u16| -> Vec<u16> {
+            working.iter().copied().filter(|it| passes(*own, *it) && passes(*it, *own)).collect()
         };
-        let voters = |side: &Vec<&ReplicaView>| {
-            side.iter().filter(|it| it.role != RoleView::Learner).count()
-        };
-        let largest = sides.iter().map(working).max_by_key(voters).unwrap_or_default();
-        let claim = if sides.len() > 1 { "voters work together" } else { "voters are working" };
-        (largest.iter().map(|it| it.node).collect(), claim)
+        let has_cut = self.view.links.iter().any(|link| link.cut);
+        let claim = if has_cut { "voters work together" } else { "voters are working" };
+        (working.iter().map(reached).max_by_key(Vec::len).unwrap_or_default(), claim)
     }
 
     fn works(&self, replica: &ReplicaView) -> bool {
