@@ -156,9 +156,9 @@ pub enum PlacementMismatch {
 impl fmt::Display for PlacementMismatch {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Missing(ExpectedReplica { node, shard, range, voter }) => {
+            Self::Missing(ExpectedReplica { node, shard, voter, .. }) => {
                 let role = if *voter { "voter" } else { "learner" };
-                write!(f, "{node} is not a {role} of {shard} {range} yet")
+                write!(f, "{node} is not a {role} of {shard} yet")
             }
             Self::Stray(ReplicaAddress { node, shard, .. }) => {
                 write!(f, "{node} still has a replica of {shard}")

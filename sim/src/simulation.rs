@@ -233,8 +233,7 @@ impl Simulation {
     /// The shards and what placement does, on one line.
     fn state_line(&self) -> String {
         let shards: Vec<String> = self.cluster.shards().iter().map(ToString::to_string).collect();
-        let (waiting_for, note) =
-            (self.phases.waiting_for(&self.cluster), self.cluster.placement_note());
+        let (waiting_for, note) = (self.phases.waiting_for(), self.cluster.placement_note());
         format!("at {}: {}; {waiting_for} {note}", self.time(), shards.join("; "))
     }
 

@@ -87,3 +87,25 @@ fn a_phase_that_cannot_end_says_why_and_what_helps() {
     submit(&mut run, Command::RestartPlacement);
     run.run_until(Condition::Phase(3), LIMIT).expect("placement continues");
 }
+
+/// Placement's own notes, such as "shard_b: promote n4, n5 (joint)", are for operators.
+#[test]
+fn a_phase_says_in_plain_words_what_placement_is_doing() {
+    let (mut run, mut said) = (after(1, &Options::default()), Vec::new());
+    for phase in 2..=4 {
+        submit(&mut run, Command::NextPhase);
+        while run.phase() < phase {
+            said.push(run.view().phase.waiting_for);
+            run.step();
+        }
+    }
+    said.dedup();
+    for text in [
+        "shard_a is still being split",
+        "shard_b is still being copied to n4 and n5",
+        "shard_b is still moving to n4 and n5",
+    ] {
+        assert!(said.iter().any(|it| it == text), "{text}: {said:#?}");
+    }
+    assert!(!said.concat().contains([':', '(', '[']), "{said:#?}");
+}

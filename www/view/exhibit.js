@@ -82,10 +82,12 @@ function evidenceFor(stop, state, view) {
   const { performance, performanceBefore } = state.sceneDetails ?? {};
   const headline = headlineOf(state);
   const isResult = awaitsFigures(headline) && (stop === 'moved' || stop === 'leads');
-  if (isResult && performance && performanceBefore)
-    return view.timeNs + SLACK_NS < (headline?.holdsNs ?? 0)
-      ? MEASURING
-      : drawFigures('Before → now:', [performanceBefore, performance]);
+  if (isResult && performance) {
+    if (view.timeNs + SLACK_NS < (headline?.holdsNs ?? 0)) return MEASURING;
+    return performanceBefore
+      ? drawFigures('Before → now:', [performanceBefore, performance])
+      : html`<span>An outage disturbed the measurement, so there is nothing to compare.</span>`;
+  }
   if (state.commentary?.challenge && performance) return drawFigures('Last second:', [performance]);
   if (stop === ENDING) return drawGain(state, view);
   const entry = state.commentary?.splitEntry;

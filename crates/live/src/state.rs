@@ -294,13 +294,12 @@ impl ClusterState {
             }));
         }
         if let Some(shard) = self.placement.unsettled.first() {
-            let note = &self.placement.note;
             let changing = || format!("placement is still changing {shard}");
-            return Some(if note.is_empty() { changing() } else { note.clone() });
+            return Some(self.misplaced(phase).map_or_else(changing, |it| it.to_string()));
         }
         self.misplaced(phase).map(|misplaced| misplaced.to_string()).or_else(|| {
             let unwritable = self.history.unwritable();
-            unwritable.map(|range| format!("keys {range} cannot be written yet"))
+            unwritable.map(|it| format!("keys {}–{} cannot be written yet", it.start, it.last()))
         })
     }
 

@@ -9,6 +9,7 @@ use super::nodes::Nodes;
 use super::relocation::{Relocation, will_delete};
 use super::split::{Split, SplitEntry};
 use super::step::{MoveStep, Setback, Step};
+use super::write_path::leads;
 use crate::cluster::Cluster;
 use crate::command::Command;
 use crate::observer::ClusterHistory;
@@ -153,6 +154,9 @@ impl Changes {
             EventKind::SplitProposed { shard, .. } => {
                 self.follow(shard, Change::Split(Split::default()));
             }
+            EventKind::TransferStarted { shard, to, .. } if self.followed.is_none() => {
+                self.follow(shard, Change::Transfer { to });
+            }
             EventKind::MergeStarted { left, .. } => {
                 self.follow(left, Change::Merge(Merge::default()));
             }
@@ -198,7 +202,10 @@ impl Changes {
             }
             EventKind::MergeCancelled { ref why, .. } => Setback::MergeCancelled(why.clone()),
             EventKind::StepRefused { ref step, why, .. } => Setback::Refused(step.clone(), why),
-            EventKind::TransferDropped { to, .. } => Setback::TransferFailed(to),
+            // The node may have won an election instead.
+            EventKind::TransferDropped { shard, to } if !leads(to, shard, cluster) => {
+                Setback::TransferFailed(to)
+            }
             _ => return None,
         })
     }

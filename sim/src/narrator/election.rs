@@ -11,7 +11,7 @@ use crate::stage::{LessonPast, NoVote};
 use shardscope_core::event::{EventKind, Role};
 use shardscope_core::id::{NodeId, ShardId};
 use shardscope_core::network::Payload;
-use shardscope_core::node::NodeStatus;
+use shardscope_core::node::{Node, NodeStatus};
 use shardscope_core::placement::Layout;
 use shardscope_core::replica::ReplicaStatus;
 use shardscope_core::runtime::Time;
@@ -148,7 +148,7 @@ fn step_of(
             return Some(ElectionStep::Won(node));
         }
         EventKind::MessageDelivered { kind: MessageKind::Vote, reply: true, .. } => {
-            return split_vote(shard, cluster);
+            return split_vote(shard, cluster, past);
         }
         EventKind::MessageSent {
             kind: kind @ (MessageKind::PreVote | MessageKind::Vote),
@@ -169,16 +169,19 @@ fn step_of(
     if !is_reply {
         return Some(ElectionStep::Campaign { node: from, term });
     }
-    Some(ElectionStep::Vote {
-        voter: from,
-        candidate: to,
-        refusal: NoVote::of(from, to, shard, cluster, past),
-    })
+    let refusal = NoVote::of(from, to, shard, cluster, past);
+    // This can be the answer to an earlier request, while the vote is not on disk yet.
+    (refusal.is_some() || past.is_none_or(|it| it.has_granted(from, to, term)))
+        .then_some(ElectionStep::Vote { voter: from, candidate: to, refusal })
 }
 
 /// Whether the newest term has several candidates, all answers have arrived, and the voters that are left would give
 /// none of them a majority.
-fn split_vote(shard: ShardId, cluster: &Cluster) -> Option<ElectionStep> {
+fn split_vote(
+    shard: ShardId,
+    cluster: &Cluster,
+    past: Option<&LessonPast>,
+) -> Option<ElectionStep> {
     let replicas: Vec<_> =
         cluster.nodes.iter().filter_map(|it| cluster.running_replica(it.id(), shard)).collect();
     let term = replicas.iter().filter_map(|it| Some(it.raft.as_ref()?.term)).max()?;
@@ -187,11 +190,15 @@ fn split_vote(shard: ShardId, cluster: &Cluster) -> Option<ElectionStep> {
     };
     let has_lost = |candidate: &ReplicaStatus| {
         let own = candidate.address;
-        let may_vote = |voter: &&ReplicaStatus| match voter.vote {
-            Some(vote) if vote.0 == term => vote.1 == own.replica,
-            _ => passes_votes(own.node, voter.address.node, shard, cluster),
+        let may_vote = |node: &NodeId| match replicas.iter().find(|it| it.address.node == *node) {
+            Some(&ReplicaStatus { vote: Some(vote), .. }) if vote.0 == term => {
+                vote.1 == own.replica
+            }
+            Some(_) => passes_votes(own.node, *node, shard, cluster),
+            // A vote counts even if its voter has crashed since.
+            None => past.is_some_and(|it| it.has_granted(*node, own.node, term)),
         };
-        2 * replicas.iter().filter(may_vote).count() <= voters_of(candidate)
+        2 * cluster.nodes.iter().map(Node::id).filter(may_vote).count() <= voters_of(candidate)
     };
     let is_over = !cluster.wire.in_flight(|mut all| {
         (&mut all).any(|(it, _)| it.shard == Some(shard) && it.payload.kind() == MessageKind::Vote)

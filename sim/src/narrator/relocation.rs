@@ -149,7 +149,7 @@ impl Relocation {
         cluster: &Cluster,
         history: &ClusterHistory,
     ) -> Option<MoveStep> {
-        let leader = history.working_leader(shard)?;
+        let leader = history.serving_leader(shard, cluster.runtime.now())?;
         let (voters, learners) = (self.voters, self.members.without(self.voters));
         let waits = self.removed.iter().any(|node| will_delete(node, shard, cluster));
         (!waits).then_some(MoveStep::Done { voters, learners, leader })

@@ -97,7 +97,8 @@ impl Split {
     /// The last step, once both halves take writes, and the healthy nodes have applied the entry.
     pub(super) fn ending(&self, cluster: &Cluster, history: &ClusterHistory) -> Option<Step> {
         let (cut, (_, left, right)) = (self.cut?, self.applied?);
-        let leader = history.working_leader(cut.child).and(history.working_leader(cut.parent))?;
+        let leader_of = |shard| history.serving_leader(shard, cluster.runtime.now());
+        let leader = leader_of(cut.child).and(leader_of(cut.parent))?;
         let waits = self.awaited.iter().any(|node| cluster.can_replicate(cut.parent, leader, node));
         (!waits).then_some(Step::Split(cut, SplitStep::Done { left, right }))
     }

@@ -85,7 +85,7 @@ fn find(serial: u64, node: NodeId, shard: ShardId, cluster: &Cluster) -> Option<
     log_of(node, shard, cluster)?.tail(SEARCHED_ENTRIES as usize, own).into_iter().flatten().next()
 }
 
-fn leads(node: NodeId, shard: ShardId, cluster: &Cluster) -> bool {
+pub(super) fn leads(node: NodeId, shard: ShardId, cluster: &Cluster) -> bool {
     cluster
         .running_replica(node, shard)
         .and_then(|it| it.raft)

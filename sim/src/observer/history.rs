@@ -3,13 +3,15 @@
 //! It works for the simulated cluster and for real processes, because it knows only their events. The caller
 //! says which leaders can take writes.
 
+use std::time::Duration;
+
 use litemap::LiteMap;
 
 use super::figures::PhaseLatencies;
 use super::first_write::FirstWrite;
 use super::ranges::RangeHistory;
-use super::recent_load::{Performance, RecentLoad, ServedOperation};
-use crate::view::{AvailabilityChange, Interruption, Outage, OutcomeView, PhaseCostView};
+use super::recent_load::{Performance, RecentLoad, ServedOperation, WINDOW};
+use crate::view::{AvailabilityChange, Fault, Interruption, Outage, OutcomeView, PhaseCostView};
 use shardscope_core::event::{Event, EventKind, Role};
 use shardscope_core::id::{NodeId, ShardId};
 use shardscope_core::key::{Descriptor, KeyRange};
@@ -18,19 +20,26 @@ use shardscope_core::raft::bootstrap::INITIAL_TERM;
 use shardscope_core::runtime::Time;
 use shardscope_engine::history::{OutageHistory, VoteCounts};
 
+/// After an outage, clients that have backed off need this long to return.
+const RECOVERY: Duration = Duration::from_millis(500);
+
 /// The history of a cluster, from its events.
 pub struct ClusterHistory {
     pub(crate) load: RecentLoad,
-    /// The performance when a command last asked for another layout.
-    pub(crate) before_change: Option<Performance>,
+    /// The usual performance of the layout that a command has changed last.
+    before_change: Option<Performance>,
+    /// The usual performance of the current layout, as it was at a fault.
+    before_fault: Option<Performance>,
     pub(super) ranges: RangeHistory,
     figures: PhaseLatencies,
     pub(crate) outages: OutageHistory,
     pub(super) votes: VoteCounts,
     /// The newest descriptor of each shard that a replica has applied.
     descriptors: LiteMap<ShardId, Descriptor>,
-    /// When a shard last got another leader, range or membership.
+    /// When a shard last got another leader, or outside of a phase another range or membership. A phase tells its own
+    /// changes.
     pub(super) moved: Option<Time>,
+    is_in_phase: bool,
     /// When the first script of this run ended; `None` while it runs, or without one.
     pub(super) script_ended: Option<Time>,
     /// For each shard that a split created: its parent, and the log index of the split.
@@ -49,12 +58,14 @@ impl ClusterHistory {
         Self {
             load: RecentLoad::new(space),
             before_change: None,
+            before_fault: None,
             ranges: RangeHistory::default(),
             figures: PhaseLatencies::default(),
             outages: OutageHistory::new(space, Some(INITIAL_TERM)),
             votes: VoteCounts::default(),
             descriptors: LiteMap::new(),
             moved: None,
+            is_in_phase: false,
             script_ended: None,
             origins: LiteMap::new(),
             first_write: FirstWrite::BeforeSplit,
@@ -65,6 +76,9 @@ impl ClusterHistory {
 
     /// Adds the next event.
     pub fn note(&mut self, event: &Event) {
+        if Fault::of(&event.kind).is_some() {
+            self.before_fault = self.usual_performance(event.time);
+        }
         self.ranges.note(event);
         self.outages.note(event);
         self.figures.note(event, &self.load);
@@ -88,7 +102,13 @@ impl ClusterHistory {
             | EventKind::ShardThawed { ref descriptor, .. } => {
                 self.note_descriptor(descriptor, event.time);
             }
-            EventKind::PhaseCompleted { phase: 1 } => self.filled = event.time,
+            EventKind::PhaseStarted { .. } => self.is_in_phase = true,
+            EventKind::PhaseCompleted { phase } => {
+                self.is_in_phase = false;
+                if phase == 1 {
+                    self.filled = event.time;
+                }
+            }
             EventKind::RoleChanged { role: Role::Leader, .. } => self.moved = Some(event.time),
             _ => {}
         }
@@ -97,8 +117,36 @@ impl ClusterHistory {
     fn note_descriptor(&mut self, applied: &Descriptor, at: Time) {
         if self.descriptors.get(&applied.shard).is_none_or(|known| known.epoch < applied.epoch) {
             self.descriptors.insert(applied.shard, applied.clone());
-            self.moved = Some(at);
+            self.before_fault = None;
+            if !self.is_in_phase {
+                self.moved = Some(at);
+            }
         }
+    }
+
+    /// Notes that a command asks for another layout.
+    pub(crate) fn expect_change(&mut self, now: Time) {
+        (self.before_change, self.before_fault) = (self.usual_performance(now), None);
+    }
+
+    /// What the last second is compared with; `None` if an outage would distort the comparison.
+    pub(super) fn performance_before(&self, now: Time) -> Option<Performance> {
+        self.before_change.filter(|_| !self.had_outage(WINDOW, now))
+    }
+
+    /// The performance in the last second or, if an outage has disturbed that, before its fault.
+    fn usual_performance(&self, now: Time) -> Option<Performance> {
+        match self.had_outage(WINDOW + RECOVERY, now) {
+            true => self.before_fault,
+            false => Some(self.load.performance(now)),
+        }
+    }
+
+    fn had_outage(&self, within: Duration, now: Time) -> bool {
+        let is_recent = |ns| Time::from_nanos(ns) + within > now;
+        self.interruptions(now)
+            .iter()
+            .any(|one| one.is_failure() && one.to_ns.is_none_or(is_recent))
     }
 
     /// All shards, by range. The nodes that are up may lack some shards, or have only old descriptors of them.
@@ -197,6 +245,13 @@ impl ClusterHistory {
     pub(crate) fn working_leader(&self, shard: ShardId) -> Option<NodeId> {
         let mut segments = self.outages.availability.segments_by_shard();
         segments.find(|(id, segment)| *id == shard && segment.writable)?.1.leader
+    }
+
+    /// That node, once the clients' outage has ended too.
+    pub(crate) fn serving_leader(&self, shard: ShardId, now: Time) -> Option<NodeId> {
+        let (leader, keys) = (self.working_leader(shard)?, self.ranges.range(shard)?);
+        let lasts = |one: &Interruption| one.is_open() && one.touches(keys.start.0, keys.last().0);
+        (!self.interruptions(now).iter().any(lasts)).then_some(leader)
     }
 
     /// The shards without a working leader, and since when.

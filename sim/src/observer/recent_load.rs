@@ -15,7 +15,7 @@ use shardscope_core::placement::hot::HOT_OPERATIONS_PER_SECOND;
 use shardscope_core::runtime::Time;
 
 /// Latency and throughput are measured over this time.
-const WINDOW: Duration = Duration::from_secs(1);
+pub(super) const WINDOW: Duration = Duration::from_secs(1);
 /// Maximum number of operations in the window: more than the cluster can serve in that time.
 const OPERATIONS_MAX: usize = 1 << 16;
 /// Number of equal parts of the key space whose load the page shows.
@@ -111,11 +111,12 @@ impl RecentLoad {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[cfg_attr(feature = "types", derive(ts_rs::TS))]
 #[serde(rename_all = "camelCase")]
+#[non_exhaustive]
 pub struct Performance {
     /// The throughput.
-    pub(crate) requests_per_second: u32,
+    pub requests_per_second: u32,
     /// The median latency; 0 without requests.
-    pub(crate) latency_ns: u64,
+    pub latency_ns: u64,
 }
 
 /// A successful operation.

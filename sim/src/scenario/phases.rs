@@ -13,7 +13,7 @@ use super::manual_changes::ManualChanges;
 use crate::cluster::Cluster;
 use crate::command::Command;
 use crate::error::CommandError;
-use crate::narrator::PhaseState;
+use crate::narrator::{Nodes, PhaseState};
 use crate::observer::{FirstWrite, Meters, Narration, Observer, PhaseProgress};
 use crate::options::Options;
 use crate::phase::{ObservedReplica, PhasePlan, PlacementMismatch};
@@ -82,7 +82,7 @@ impl Phases {
         observer: &Observer,
         captions: Vec<CaptionView>,
     ) -> Narration {
-        let (next, waiting_for) = (self.next_view(cluster), self.waiting_for(cluster));
+        let (next, waiting_for) = (self.next_view(cluster), self.waiting_for());
         let phase = self.progress.view(next, waiting_for, &observer.history, cluster.runtime.now());
         Narration { phase, scenario: self.scenario.map(ScenarioView::from), captions }
     }
@@ -121,21 +121,15 @@ impl Phases {
     }
 
     /// What the running phase waits for, in a sentence; empty if no phase is running.
-    pub(crate) fn waiting_for(&self, cluster: &Cluster) -> String {
-        match &self.unmet {
-            None => String::new(),
-            Some(UnmetCondition::Placement) => Some(cluster.placement_note())
-                .filter(|note| !note.is_empty())
-                .unwrap_or_else(|| UnmetCondition::Placement.to_string()),
-            Some(unmet) => unmet.to_string(),
-        }
+    pub(crate) fn waiting_for(&self) -> String {
+        self.unmet.as_ref().map(ToString::to_string).unwrap_or_default()
     }
 
     /// What the running phase waits for. `is_awaited` is whether a script waits for its end.
     pub(crate) fn state(&self, is_awaited: bool) -> PhaseState {
         PhaseState {
             awaited_since: self.progress.running.filter(|_| is_awaited).map(|(_, start)| start.0),
-            awaits_placement: matches!(self.unmet, Some(UnmetCondition::Placement)),
+            awaits_placement: matches!(self.unmet, Some(UnmetCondition::Placement(_))),
             awaited_node: self.awaited_node(),
         }
     }
@@ -157,8 +151,7 @@ impl Phases {
             command,
             Command::Split { .. } | Command::Move { .. } | Command::TransferLeader { .. }
         ) {
-            let now = cluster.runtime.now();
-            observer.history.before_change = Some(observer.history.load.performance(now));
+            observer.history.expect_change(cluster.runtime.now());
             if !self.is_running() && self.manual_start.is_none() {
                 self.manual_start = Some(meters(cluster));
                 observer.history.forget_gaps();
@@ -362,7 +355,7 @@ enum UnmetCondition {
     /// This shard is not hot.
     NotHot(ShardId),
     /// Placement has work left.
-    Placement,
+    Placement(Work),
     /// Placement is down.
     PlacementDown,
     /// Placement has split off this shard, so the phase cannot end.
@@ -377,6 +370,28 @@ enum UnmetCondition {
     FirstWrite,
 }
 
+/// What placement is doing for a phase.
+enum Work {
+    Split,
+    /// The new shard is copied to these learners.
+    Copy(Nodes),
+    /// The new shard moves to these voters.
+    Move(Nodes),
+    /// The replicas that the new shard has left are deleted.
+    Delete,
+}
+
+impl Work {
+    fn of(phase: u8, cluster: &Cluster) -> Self {
+        match cluster.destination(PhasePlan::CHILD) {
+            _ if phase == 2 => Self::Split,
+            Some(to) if to.learners.is_empty() => Self::Move(Nodes::of(&to.voters)),
+            Some(to) => Self::Copy(Nodes::of(&to.learners)),
+            None => Self::Delete,
+        }
+    }
+}
+
 impl fmt::Display for UnmetCondition {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
@@ -386,7 +401,12 @@ impl fmt::Display for UnmetCondition {
             Self::Node(node, _) => write!(f, "{node} is down and must be restarted"),
             Self::UnwrittenKeys(left) => write!(f, "{left} keys are not written yet"),
             Self::NotHot(shard) => write!(f, "{shard} is not hot yet"),
-            Self::Placement => f.write_str("placement is still working"),
+            Self::Placement(Work::Split) => f.write_str("shard_a is still being split"),
+            Self::Placement(Work::Copy(to)) => write!(f, "shard_b is still being copied to {to}"),
+            Self::Placement(Work::Move(to)) => write!(f, "shard_b is still moving to {to}"),
+            Self::Placement(Work::Delete) => {
+                f.write_str("the old replicas of shard_b are not deleted yet")
+            }
             Self::PlacementDown => f.write_str("placement is down and must be restarted"),
             Self::Merged => f.write_str("shard_b was merged away: reset to see the phases"),
             Self::OtherSplit(shard) => {
@@ -394,7 +414,9 @@ impl fmt::Display for UnmetCondition {
             }
             Self::FirstWrite => f.write_str("no write has followed the split yet"),
             Self::Replica(mismatch) => mismatch.fmt(f),
-            Self::Writes(range) => write!(f, "keys {range} cannot be written yet"),
+            Self::Writes(range) => {
+                write!(f, "keys {}–{} cannot be written yet", range.start, range.last())
+            }
         }
     }
 }
@@ -452,7 +474,7 @@ fn unmet_condition(
         if !is_done(cluster, shard) {
             let is_up = cluster.placement.is_up();
             return Some(if is_up {
-                UnmetCondition::Placement
+                UnmetCondition::Placement(Work::of(phase, cluster))
             } else {
                 UnmetCondition::PlacementDown
             });

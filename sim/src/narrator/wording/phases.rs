@@ -10,6 +10,7 @@ use crate::phase::PhasePlan;
 use crate::stage::{Subject, Which};
 use crate::view::{PhaseView, View};
 use shardscope_engine::statements::{leaders_text, list};
+use shardscope_runtime::status::LEARNER_LAG_MAX;
 
 /// Rates and latencies cover the last second, so they show a change only after this time.
 pub(in crate::narrator) const FIGURES: Hold = Hold::After(Duration::from_secs(1));
@@ -62,7 +63,7 @@ pub(in crate::narrator) fn of_phase(step: PhaseStep) -> Sentence {
         .about(PhasePlan::CHILD),
         PhaseStep::End { phase: 3, .. } => Sentence::new(
             Topic::CaughtUp,
-            "n4 and n5 have **caught up** to within a few entries, and can safely vote.",
+            format!("n4 and n5 have **caught up** to within {LEARNER_LAG_MAX} entries, and can safely vote."),
             "A learner has caught up if it is only a few entries behind the leader. It can then acknowledge new \
              entries at once. So it no longer delays a majority that includes it.",
         )
@@ -127,6 +128,6 @@ pub(in crate::narrator) fn script_waits(view: &View, awaits_placement: bool) -> 
         return Sentence::new(Topic::ScriptWaits, format!("{waits}: {waiting_for}."), rule);
     }
     let cut = if view.links.iter().any(|link| link.cut) { ", and links are still cut" } else { "" };
-    let details = format!("{rule} Placement reports: “{waiting_for}”.");
+    let details = format!("{rule} For now, {waiting_for}.");
     Sentence::new(Topic::ScriptWaits, format!("{waits} to finish{cut}."), details)
 }

@@ -77,7 +77,8 @@ pub struct SceneDetails {
     pub commands: Vec<String>,
     /// Throughput and latency in the last second.
     pub performance: Performance,
-    /// The same before the last command that split or moved a shard, or changed its leader.
+    /// The same before the last command that split or moved a shard, or changed its leader. Neither second lies
+    /// in an outage: `None` if there are no two such seconds.
     pub performance_before: Option<Performance>,
 }
 
@@ -136,7 +137,7 @@ impl SceneDetails {
                 .map(ToString::to_string)
                 .collect(),
             performance: history.load.performance(cluster.runtime.now()),
-            performance_before: history.before_change,
+            performance_before: history.performance_before(cluster.runtime.now()),
             busy_ms: limited.map(Node::busy_times).map(|it| (ms(it.0), ms(it.1))).collect(),
             starting: nodes_that(Node::is_checking_disk),
             halted: nodes_that(|node| node.halted().is_some()),

@@ -210,7 +210,7 @@ impl ClusterHistory {
         }
     }
 
-    /// Whether the story has ended with its newest caption, and the cluster has changed since.
+    /// Whether the newest caption has ended a phase or a script, and the cluster has changed since.
     fn is_caption_outdated(&self, view: &View, interruptions: &[Interruption]) -> bool {
         let Some(CaptionView { phase, told_ns: Some(ns), .. }) = view.captions.last() else {
             return false;
@@ -220,9 +220,7 @@ impl ClusterHistory {
             return self.script_ended.is_some_and(|ended| self.moved > Some(ended.max(told)));
         }
         let is_serving = || matches!(current_state(view, interruptions), Statement::Leaders { .. });
-        view.phase.completed >= *phase
-            && view.phase.running == 0
-            && (self.moved > Some(told) || !is_serving())
+        view.phase.completed >= *phase && (self.moved > Some(told) || !is_serving())
     }
 
     /// Removes the remaining replicas of shards that were absorbed in a merge, because the view has no row for them.
