@@ -1,7 +1,70 @@
 //! The four phases continue from a reader's own cut, moves and load, and their sentences stay true.
 
+use std::time::Duration;
+
+use shardscope_core::runtime::{Runtime, WakeOrder};
 use shardscope_sentences::StepChecker;
-use shardscope_sim::{HotKeys, Load, Options, Script, Session, Simulation};
+use shardscope_sim::{
+    Command, HotKeys, Key, Load, NodeId, Options, Script, Session, ShardId, Simulation,
+};
+
+/// A person who gives commands on the page, with a checker of all that the page shows meanwhile.
+struct Reader {
+    session: Session,
+    checker: StepChecker,
+}
+
+impl Reader {
+    /// Opens the story after some phases.
+    fn after(phases: u8, seed: u64) -> Self {
+        let session = Session::new(&Options::seeded(seed)).expect("valid");
+        let mut reader = Self { session, checker: StepChecker::default() };
+        for phase in 1..=phases {
+            reader.submit(Command::NextPhase);
+            while reader.run().phase() < phase {
+                reader.wait_ms(100);
+            }
+        }
+        reader
+    }
+
+    fn run(&self) -> &Simulation {
+        self.session.run().simulation()
+    }
+
+    /// Returns whether the command is accepted.
+    fn submit(&mut self, command: Command) -> bool {
+        let is_accepted = self.session.submit(command).is_ok();
+        self.wait_ms(0);
+        is_accepted
+    }
+
+    fn wait_ms(&mut self, ms: u64) {
+        self.checker.wait(&mut self.session, Duration::from_millis(ms));
+    }
+
+    fn give(&mut self, lines: &str) {
+        for step in Script::parse(&lines.replace("; ", "\n")).expect(lines).steps {
+            self.wait_ms(step.after_ns / 1_000_000);
+            assert!(step.command.is_none_or(|command| self.submit(command)), "{lines}");
+        }
+    }
+
+    /// Plays until no outage lasts.
+    fn await_recovery(&mut self) {
+        while self.run().interruptions().iter().any(|one| one.is_open()) {
+            self.wait_ms(10);
+        }
+    }
+
+    /// Plays until the page shows the figures of the newest step, if it has any.
+    fn await_figures(&mut self) {
+        let headline = Simulation::commentary(&self.session).steps.pop();
+        let holds_ns = headline.and_then(|it| it.holds_ns).unwrap_or(0);
+        let left_ns = holds_ns.saturating_sub(self.run().time().as_nanos());
+        self.checker.wait(&mut self.session, Duration::from_nanos(left_ns));
+    }
+}
 
 /// Plays a script, and checks each sentence at its moment.
 fn play(options: &Options, script: &str) -> Session {
@@ -127,4 +190,77 @@ fn the_story_gains_only_if_increasing_ids_are_hashed() {
         let (ending, percent) = result(&play(&options, "phase 1; wait 1 s; phase 4; wait 1 s"));
         assert!(ending.contains(words) && gain.contains(&percent), "{ending} {percent}%");
     }
+}
+
+#[test]
+fn a_third_replica_is_compared_with_the_time_before_the_outage() {
+    let mut reader = Reader::after(4, 7);
+    reader
+        .give("after 1 s crash n1; after 4 s restart n1; after 2 s crash n5; after 2 s restart n5");
+    reader.await_recovery();
+    reader.give("move shard_b n3 n4 n5; wait 500 ms");
+    reader.await_figures();
+    reader.checker.check.assert_passed(20, "a third replica");
+    assert!(reader.checker.comparisons > 0, "the page compares no figures");
+}
+
+#[test]
+fn the_next_phase_does_not_bring_back_a_former_leader() {
+    let mut reader = Reader::after(1, 7);
+    reader.give("after 1 s transfer_leader shard_a n2; after 2 s next_phase; wait 500 ms");
+    reader.checker.check.assert_passed(10, "a transfer");
+}
+
+#[test]
+fn the_story_stays_true_under_random_commands() {
+    // In the later seeds, changes overlap with each other, with an election, or with the end of an outage.
+    command_at_random((1..=4).chain([20, 27, 44, 132, 152, 279]));
+}
+
+#[test]
+#[ignore = "longest: runs with `cargo xtask test --all`"]
+fn many_random_runs_by_hand_stay_true() {
+    command_at_random(1..=300);
+}
+
+fn command_at_random(seeds: impl Iterator<Item = u64>) {
+    let (mut failures, mut comparisons) = (Vec::new(), 0);
+    for seed in seeds {
+        let mut rng = Runtime::new(seed, WakeOrder::Fifo).rng("reader", &[]);
+        let mut reader = Reader::after(1 + rng.below(4) as u8, seed);
+        for _ in 0..10 {
+            let view = reader.run().view();
+            let shard = &view.shards[rng.index(view.shards.len())];
+            let node = NodeId(1 + rng.below(5) as u16);
+            let down = view.nodes.iter().find(|it| !it.is_up()).map(|it| NodeId(it.id));
+            let mut voters: Vec<NodeId> = shard.voters.iter().copied().map(NodeId).collect();
+            let (voter, id) = (rng.index(voters.len()), ShardId(shard.id));
+            let command = match rng.below(10) {
+                0..=2 => down.map_or(Command::Crash { node }, |node| Command::Restart { node }),
+                3 | 4 => Command::TransferLeader { shard: id, node: voters[voter] },
+                5 | 6 => {
+                    // A drag moves a replica, and a click on an empty place adds one.
+                    if rng.below(2) == 0 {
+                        voters.remove(voter);
+                    }
+                    voters.push(node);
+                    Command::Move { shard: id, voters, learners: Vec::new() }
+                }
+                7 => Command::Split { shard: id, key: Key(shard.first.midpoint(shard.last)) },
+                _ => Command::NextPhase,
+            };
+            // A reader also tries what is refused.
+            reader.submit(command);
+            reader.wait_ms([5, 300, 300, 1_200, 3_000][rng.index(5)]);
+            if rng.below(3) > 0 {
+                reader.await_figures();
+            }
+        }
+        comparisons += reader.checker.comparisons;
+        if let Some(failure) = reader.checker.check.failures.first() {
+            failures.push(format!("seed {seed}: {failure}\n{}", reader.session.script()));
+        }
+    }
+    assert!(failures.is_empty(), "{}", failures.join("\n"));
+    assert!(comparisons > 0);
 }

@@ -30,10 +30,7 @@ impl Class {
     }
 
     fn wait(&mut self, time: Duration) {
-        let end_ns = (self.run().time() + time).as_nanos();
-        while self.run().time().as_nanos() < end_ns {
-            self.checker.play(&mut self.session, end_ns);
-        }
+        self.checker.wait(&mut self.session, time);
     }
 
     fn give(&mut self, lines: &str) {
@@ -49,8 +46,7 @@ impl Class {
             self.wait(self.run().time_until_election(SHARD));
         }
         self.session.submit(command)?;
-        let now_ns = self.run().time().as_nanos();
-        self.checker.play(&mut self.session, now_ns);
+        self.wait(Duration::ZERO);
         Ok(())
     }
 
@@ -156,6 +152,18 @@ fn a_leader_behind_a_wall_leads_beside_its_successor_until_they_meet() {
 }
 
 #[test]
+fn the_band_of_an_answered_write_is_on_the_entry_that_took_effect() {
+    for seed in 1..=5 {
+        let mut class = Class::open(seed);
+        class.give("separate groups=n1,n2; write 1 10; elect shard_a n4; wait 5 s");
+        let headline = Simulation::commentary(&class.session).steps.pop().expect("there is one");
+        assert!(headline.caption.say.starts_with("Client 1 has written"), "{headline:?}");
+        assert_eq!(headline.focus.expect("it has a log").quorums[0].counted, [3, 4, 5]);
+        class.assert_true(&format!("seed {seed}"));
+    }
+}
+
+#[test]
 fn a_node_that_has_only_heard_of_a_campaign_has_not_voted() {
     let mut class = Class::open(7);
     class.give("isolate n5; elect shard_a n5; after 1 s heal; wait 2 s");
@@ -208,8 +216,19 @@ fn figure_8_can_be_staged_at_the_sentences_where_the_page_waits() {
 
 #[test]
 fn the_sentences_stay_true_under_random_actions() {
-    let mut topics = std::collections::BTreeSet::new();
-    for seed in 1..=100 {
+    // A voter crashes after its vote, writes queue up, and a restarted voter answers two requests at once.
+    act_at_random((1..=100).chain([105, 222, 1_365]));
+}
+
+#[test]
+#[ignore = "longest: runs with `cargo xtask test --all`"]
+fn many_random_runs_by_hand_stay_true() {
+    act_at_random(101..=2_000);
+}
+
+fn act_at_random(seeds: impl Iterator<Item = u64>) {
+    let (mut topics, mut bands) = (std::collections::BTreeSet::new(), 0);
+    for seed in seeds {
         let (mut class, mut rng) =
             (Class::open(seed), Runtime::new(seed, WakeOrder::Fifo).rng("teacher", &[]));
         for value in 0..30 {
@@ -231,7 +250,9 @@ fn the_sentences_stay_true_under_random_actions() {
         }
         class.assert_true(&format!("seed {seed}"));
         topics.extend(class.checker.told.iter().map(|it| it.topic));
+        bands += class.checker.bands;
     }
+    assert!(bands > 1_000, "{bands}");
     for topic in
         ["held", "split-vote", "deposed", "first-commit", "repaired", "minority", "not-won"]
     {

@@ -4,8 +4,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use shardscope_sim::{
-    ClientId, Endpoint, Event, EventKind, ExternalPeer, MergeStep, MessageKind, NodeId, Operation,
-    OperationOutcome, PlacementStep, ReplicaId, Role, ShardId, Time, Traffic,
+    ClientId, Endpoint, Epoch, Event, EventKind, ExternalPeer, MergeStep, MessageKind, NodeId,
+    Operation, OperationOutcome, PlacementStep, ReplicaId, Role, ShardId, Time, Traffic,
 };
 
 use super::oracle::Oracle;
@@ -39,6 +39,16 @@ pub(crate) struct Ledger {
     thawed: BTreeSet<(u64, u64)>,
     /// The right shard of each merge, and the time from the order to freeze it until the end of the merge.
     merges: Vec<(ShardId, Time, Time)>,
+    /// The term of each entry that a replica has applied, by shard and index.
+    applied: BTreeMap<(u64, u64), u64>,
+    /// The index at which the newest write of each client took effect.
+    written: BTreeMap<ClientId, u64>,
+    /// That index for the last write whose answer has reached the first client.
+    pub(crate) last_answered_index: Option<u64>,
+    /// The newest epoch of each shard.
+    epochs: BTreeMap<ShardId, Epoch>,
+    /// When a shard got another range or membership.
+    pub(crate) layout_changes_ns: Vec<u64>,
 }
 
 /// The faults of a node.
@@ -110,6 +120,59 @@ impl Ledger {
         }
     }
 
+    fn note_entry(&mut self, event: &Event) {
+        let descriptor = match event.kind {
+            EventKind::Applied { shard, index, term, .. } => {
+                self.applied.insert((shard.0, index), term);
+                return;
+            }
+            EventKind::WriteApplied { client, index, fresh: true, .. } => {
+                let newest = self.written.entry(client).or_default();
+                *newest = index.max(*newest);
+                return;
+            }
+            EventKind::Completed { client: client @ ClientId(1), .. } => {
+                self.last_answered_index = self.written.get(&client).copied();
+                return;
+            }
+            EventKind::MembershipApplied { ref descriptor, .. } => descriptor,
+            EventKind::SplitApplied { ref parent, .. } => parent,
+            _ => return,
+        };
+        if self.epochs.get(&descriptor.shard).is_none_or(|known| *known < descriptor.epoch) {
+            self.epochs.insert(descriptor.shard, descriptor.epoch);
+            self.layout_changes_ns.push(event.time.as_nanos());
+        }
+    }
+
+    /// Whether an entry is committed, or never will be; `None` while that is open.
+    pub(crate) fn is_committed(&self, shard: u64, index: u64, term: u64) -> Option<bool> {
+        let (&(_, at), &applied) = self.applied.range((shard, 0)..=(shard, index)).next_back()?;
+        // The terms in a log never decrease.
+        (at == index || applied > term).then_some(applied == term)
+    }
+
+    /// The number and the median latency of the operations that succeeded in the second up to this time.
+    pub(crate) fn performance_until(&self, end_ns: u64) -> (u64, u64) {
+        let second = end_ns.saturating_sub(1_000_000_000)..=end_ns;
+        let answered = self.answered.iter().filter(|it| second.contains(&it.to.as_nanos()));
+        let mut took: Vec<u64> = answered.map(|it| it.to.as_nanos() - it.from.as_nanos()).collect();
+        took.sort_unstable();
+        let median = took.get(took.len().saturating_sub(1) / 2);
+        (took.len() as u64, median.copied().unwrap_or(0))
+    }
+
+    /// The term and the node of the newest replica that believes it leads a shard.
+    pub(crate) fn leader_of(&self, shard: u64) -> Option<(u64, u16)> {
+        let leaders = self.roles.iter().filter(|(at, it)| (at.1.0, it.0) == (shard, Role::Leader));
+        leaders.map(|((node, _), (_, term, _))| (*term, node.0)).max()
+    }
+
+    /// These nodes, for all shards.
+    pub(crate) fn leaders(&self) -> BTreeSet<u16> {
+        self.roles.keys().filter_map(|(_, shard)| Some(self.leader_of(shard.0)?.1)).collect()
+    }
+
     /// Whether a replica applies no entries, and has not installed the last snapshot that it was sent.
     pub(crate) fn has_stuck_snapshot(&self, node: u16, shard: u64) -> bool {
         let replica = (NodeId(node), ShardId(shard));
@@ -123,6 +186,7 @@ impl Ledger {
     pub(crate) fn note(&mut self, event: &Event) {
         self.oracle.note(event);
         self.note_merge(event);
+        self.note_entry(event);
         self.note_snapshot(&event.kind);
         if is_disturbance(&event.kind) {
             self.disturbed = event.time;

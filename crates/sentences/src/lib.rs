@@ -8,7 +8,8 @@
 //! lengths and counts in the headline, the timeline, Numbers, Compare, Futures, the report and `--json` must match. The
 //! check reads the engine's data for these, not the page.
 //!
-//! `steps` checks the narrator's sentences, including those of all built-in scenarios.
+//! `steps` checks the narrator's sentences, including those of all built-in scenarios. For as long as one is the
+//! headline, `band` checks the quorum that is drawn with it, and `figures` the throughput and latency that it compares.
 //!
 //! It does not check:
 //!
@@ -30,7 +31,9 @@
 
 #![forbid(unsafe_code)]
 
+mod band;
 mod claims;
+mod figures;
 mod filmed;
 mod ledger;
 mod oracle;

@@ -2,8 +2,12 @@
 //!
 //! It reads the nodes and numbers from the words, and compares them with the events and the view. A topic without a rule
 //! counts as false. The quorums on the stage must agree with what it says about a majority.
+//!
+//! A headline stays while the run goes on. So its band, its figures and the leaders that it names are checked whenever
+//! playback stops.
 
 use std::collections::BTreeSet;
+use std::time::Duration;
 
 use shardscope_engine::cluster::SimulatedCluster as _;
 use shardscope_runtime::time_text::span;
@@ -11,12 +15,12 @@ use shardscope_sim::view::{
     Availability, CaptionView, LogEntryKind, ReplicaView, RoleView, ShardView, View,
 };
 use shardscope_sim::{
-    Answer, Change, Command, Endpoint, EntryKind, Event, EventKind, MessageKind, Operation,
-    OperationOutcome, SeekTarget, Session, Simulation, StopConditions, StopReason,
+    Answer, Change, Command, Commentary, Endpoint, EntryKind, Event, EventKind, MessageKind,
+    Operation, OperationOutcome, SeekTarget, Session, Simulation, StopConditions, StopReason,
 };
 
-use super::SentenceCheck;
 use super::ledger::Ledger;
+use super::{SentenceCheck, band, figures};
 
 /// The page has room for three lines, so that the button below never moves.
 const SENTENCE_MAX: usize = 75;
@@ -42,6 +46,10 @@ pub struct StepChecker {
     pub told: Vec<ToldStep>,
     /// The result so far.
     pub check: SentenceCheck,
+    /// How many bands were checked.
+    pub bands: u64,
+    /// How many comparisons of figures were checked.
+    pub comparisons: u64,
     ids: BTreeSet<String>,
     ledger: Ledger,
     events: Vec<Event>,
@@ -68,8 +76,19 @@ impl StepChecker {
         }
     }
 
+    /// Plays for this long, even after the end of the script.
+    pub fn wait(&mut self, session: &mut Session, time: Duration) {
+        let end = session.run().simulation().time() + time;
+        self.play(session, end.as_nanos());
+        while session.run().simulation().time() < end {
+            self.play(session, end.as_nanos());
+        }
+    }
+
     fn look(&mut self, session: &Session) {
-        let steps = Simulation::commentary(session).steps;
+        let commentary = Simulation::commentary(session);
+        self.check_headline(&commentary, session.run().simulation());
+        let steps = commentary.steps;
         for step in steps.iter().filter(|step| !step.topic.is_empty()) {
             if !self.ids.insert(step.caption.id.clone()) {
                 continue;
@@ -106,16 +125,37 @@ impl StepChecker {
         }
     }
 
+    fn check_headline(&mut self, commentary: &Commentary, run: &Simulation) {
+        let Some(headline) = commentary.steps.last() else { return };
+        let (ledger, text) = (&self.ledger, headline.caption.say.replace("**", ""));
+        let named: BTreeSet<u16> = nodes_in(&text).collect();
+        let names_leaders = matches!(headline.topic, "hot" | "two-shards" | "won-back");
+        let leaders = ledger.leaders();
+        let is_outdated = names_leaders && !named.is_empty() && named != leaders;
+        let has_figures = matches!(headline.topic, "moved" | "leads")
+            && headline.holds_ns > headline.caption.told_ns
+            && headline.holds_ns <= Some(run.time().as_nanos())
+            && run.scene_details().performance_before.is_some();
+        let faults = [
+            is_outdated.then(|| format!("the leaders are {leaders:?}")),
+            band::fault(commentary, ledger),
+            has_figures.then(|| figures::fault(run, ledger)).flatten(),
+        ];
+        self.bands += u64::from(headline.focus.iter().any(|it| !it.quorums.is_empty()));
+        self.comparisons += u64::from(has_figures);
+        let faults = faults.into_iter().flatten();
+        self.check.failures.extend(faults.map(|why| format!("{}: {text} But {why}", run.time())));
+    }
+
     /// Whether a step is true at the moment up to which the session was played.
     #[must_use]
     pub fn holds(&self, step: &ToldStep, session: &Session) -> bool {
         let view = &session.view(true);
-        let words = || step.text.split([' ', ',', '.', ':']);
         let claim = Claim {
             topic: step.topic,
             text: &step.text,
-            nodes: words().filter_map(|word| word.strip_prefix('n')?.parse().ok()).collect(),
-            numbers: words().filter_map(|word| word.parse().ok()).collect(),
+            nodes: nodes_in(&step.text).collect(),
+            numbers: words(&step.text).filter_map(|word| word.parse().ok()).collect(),
             checker: self,
             run: session.run().simulation(),
             view,
@@ -200,7 +240,11 @@ impl Claim<'_> {
     fn of_cluster(&self, shard: Option<&ShardView>) -> Option<bool> {
         let Self { view, nodes, numbers, checker: StepChecker { ledger, .. }, .. } = self;
         let leaders: BTreeSet<u16> = view.shards.iter().filter_map(|it| it.leader).collect();
-        let open_splits = view.logs.iter().filter(|log| {
+        let parent = self.events().find_map(|event| match event {
+            EventKind::SplitProposed { shard, .. } => Some(shard.0),
+            _ => None,
+        });
+        let open_splits = view.logs.iter().filter(|log| Some(log.shard) == parent).filter(|log| {
             let applied =
                 view.replicas.iter().find(|r| r.id == log.replica).map_or(0, |r| r.applied);
             log.entries.iter().any(|it| it.kind == LogEntryKind::Split && it.index > applied)
@@ -496,7 +540,8 @@ impl Claim<'_> {
             "promote" => are_learners,
             "caught-up" => {
                 let last = on(&shard.leader?)?.last_log;
-                are_learners && nodes.iter().filter_map(on).all(|r| last - r.last_log < 10)
+                are_learners
+                    && nodes.iter().filter_map(on).all(|r| last - r.last_log <= self.numbers[0])
             }
             "joint" => shard.is_joint && self.happens("membership_applied"),
             "leave-joint" => !shard.is_joint && shard.voters.len() as u64 == self.numbers[0],
@@ -560,6 +605,14 @@ impl Claim<'_> {
         };
         Some(is_true && !(has_failed && text.contains("no request failed")))
     }
+}
+
+fn words(text: &str) -> impl Iterator<Item = &str> {
+    text.split([' ', ',', '.', ':'])
+}
+
+fn nodes_in(text: &str) -> impl Iterator<Item = u16> {
+    words(text).filter_map(|word| word.strip_prefix('n')?.parse().ok())
 }
 
 fn is_member(shard: &ShardView, node: u16) -> bool {

@@ -52,7 +52,7 @@ const OLD_COMMITS: [&str; 5] = ["9a94c08", "4009e41", "0b14323", "f8dd8bf", "3cb
 /// The names of the tests that need that server contain this.
 const UPGRADE_TESTS: &str = "upgrade::";
 /// The names of the slowest tests contain one of these. They run only at night.
-const LONGEST_TESTS: [&str; 17] = [
+const LONGEST_TESTS: [&str; 18] = [
     "every_subset_of_folders",
     "ten_million_keys",
     "the_oldest_dependencies_are_enough",
@@ -70,6 +70,7 @@ const LONGEST_TESTS: [&str; 17] = [
     "an_option_that_protects",
     "two_hundred_idle_shards",
     "a_cause_long_before_its_effect",
+    "many_random_runs_by_hand",
 ];
 /// The names of the tests that write a file if `UPDATE_GOLDEN` is set contain this.
 const GOLDEN_TESTS: &str = "_up_to_date";
