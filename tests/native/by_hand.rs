@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use shardscope_core::runtime::{Runtime, WakeOrder};
 use shardscope_sentences::StepChecker;
+use shardscope_sim::view::Interruption;
 use shardscope_sim::{
     Command, HotKeys, Key, Load, NodeId, Options, Script, Session, ShardId, Simulation,
 };
@@ -52,7 +53,7 @@ impl Reader {
 
     /// Plays until no outage lasts.
     fn await_recovery(&mut self) {
-        while self.run().interruptions().iter().any(|one| one.is_open()) {
+        while self.run().interruptions().iter().any(Interruption::is_open) {
             self.wait_ms(10);
         }
     }
