@@ -177,6 +177,7 @@ test('a link leads to the simulator', { tag: '@nightly' }, async ({ page }) => {
   await open(page, '');
   await expect(button(page, 'Share')).toBeHidden();
   await expect(button(page, 'Step back')).toBeHidden();
+  await expect(button(page, 'Undo')).toBeHidden();
   await page.getByRole('link', { name: 'The simulator' }).click();
   await expect(page.locator('body')).toHaveAttribute('data-ready', 'true');
   await expect(button(page, 'Share')).toBeVisible();

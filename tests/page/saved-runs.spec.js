@@ -46,10 +46,10 @@ test(
   'a link and a snippet have the command of their last instant',
   NIGHTLY,
   async ({ page, browser }) => {
-    await openClassroom(page);
+    // The next step is minutes away at this speed.
+    await open(page, '?speed=1/1000#scenario=classroom&at=150ms');
     await button(page, 'Crash n1').click();
     await expect(columnOf(page, 1)).toHaveText('n1 down');
-    await button(page, 'Play').waitFor();
     const { link, screen } = await share(page);
     await expectScreen(await newProfile(browser, link), screen);
     await button(page, 'Share').click();
@@ -184,9 +184,12 @@ test(
 
 test('a step in a cluster without events ends', NIGHTLY, async ({ page }) => {
   await openClassroom(page);
-  for (const node of [1, 2, 3, 4, 5]) await button(page, `Crash n${node}`).click();
-  await button(page, 'Play').waitFor();
-  for (let steps = 0; steps < 30; steps += 1) await button(page, 'Step forward').click();
+  await openTab(page, 'Script');
+  const crashes = [1, 2, 3, 4, 5].map((node) => `crash n${node}`).join('\n');
+  await editorOf(page).fill(`${crashes}\ncrash_placement`);
+  await button(page, 'Run it now').click();
+  await expect(columnOf(page, 5)).toHaveText('n5 down');
+  for (let steps = 0; steps < 20; steps += 1) await button(page, 'Step forward').click();
   const { screen } = await share(page);
   expect(Number(screen.timeNs)).toBeLessThan(120e9);
 });

@@ -7,14 +7,13 @@
 use serde::{Deserialize, Serialize};
 use shardscope_engine::calls::prelude::*;
 use shardscope_sim::view::{
-    AvailabilityChange, Interruption, MarkedEvent, MessageDiagram, OperationsView, ScenarioView,
-    View,
+    Interruption, MarkedEvent, MessageDiagram, OperationsView, ScenarioView, View,
 };
 use shardscope_sim::{
-    CHALLENGES, Challenge, ChallengeView, Check, CommandReference, Commentary, CourseUnit, Key,
-    LESSONS, Lesson, LessonView, Load, OPENRAFT_VERSION, Options, Question, Reading, Recording,
-    ReplayPlan, SCENARIOS, SOURCE_DIGEST, Scenario, SceneDetails, Script, ScriptFile, SeekPlan,
-    Session, ShardId, Simulation, TestAssertions, Timeline, VERSION,
+    Challenge, Check, CommandReference, Commentary, CourseUnit, Key, Lesson, Load,
+    OPENRAFT_VERSION, Options, Question, Reading, Recording, ReplayPlan, SCENARIOS, SOURCE_DIGEST,
+    Scenario, SceneDetails, Script, ScriptFile, SeekPlan, Session, ShardId, Simulation,
+    TestAssertions, VERSION,
 };
 use wasm_bindgen::prelude::*;
 use web_sys::WorkerGlobalScope;
@@ -189,11 +188,6 @@ shardscope_engine::declare_calls! {
             self.0.compare_results(branch)?
         }
 
-        /// The marks and the availability of the whole current branch, including those after this moment.
-        fn timeline(&mut self) -> Timeline {
-            self.0.timeline()
-        }
-
         /// What the page draws, with the `logs` of all replicas or without.
         fn view(&mut self, logs: bool) -> View {
             self.0.view(logs)
@@ -244,11 +238,6 @@ shardscope_engine::declare_calls! {
             self.0.interruptions()
         }
 
-        /// The changes of availability from number `first` on.
-        fn availabilitySince(&mut self, first: u64) -> Vec<AvailabilityChange> {
-            self.simulation().availability_since(first)
-        }
-
         /// The recording so far, plus a command that is about to run and may panic.
         fn recordingWith(&mut self, command: Command) -> String {
             self.simulation().recording().with_command(command).to_text()
@@ -289,19 +278,9 @@ shardscope_engine::declare_calls! {
             Script::reference().to_vec()
         }
 
-        /// The lessons, in the order of the course.
-        fn lessons() -> Vec<LessonView> {
-            LESSONS.iter().map(Lesson::view).collect()
-        }
-
         /// The lessons, the four phases and the challenges, in the order of the course.
         fn course() -> Vec<CourseUnit> {
             CourseUnit::all().collect()
-        }
-
-        /// The challenges, in their order.
-        fn challenges() -> Vec<ChallengeView> {
-            CHALLENGES.iter().map(Challenge::view).collect()
         }
 
         /// The other built-in scenarios.

@@ -70,7 +70,9 @@ export function wireDock(store, embedded, startsOpen) {
   });
   showEverything.addEventListener('click', toggleEverything);
   const chosen = remembered(KEY);
-  if (chosen === 'yes' || (chosen === '' && startsOpen)) toggleEverything();
+  // Lecture view has no room for panels.
+  if (!store.state.isLecture && (chosen === 'yes' || (chosen === '' && startsOpen)))
+    toggleEverything();
   let isNew = !remembered(SEEN);
   return {
     toggleEverything,

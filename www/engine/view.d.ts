@@ -85,8 +85,6 @@ export declare class Engine {
   evictKeyframe(): number | null;
   /** Compares the current branch with another one. */
   compareWithBranch(branch: number): Comparison;
-  /** The marks and the availability of the whole current branch, including those after this moment. */
-  timeline(): Timeline;
   /** What the page draws, with the `logs` of all replicas or without. */
   view(logs: boolean): View;
   /** What the scene draws besides the view. */
@@ -107,8 +105,6 @@ export declare class Engine {
   operations(spanNs: number): Operations;
   /** The outages and the inferred interruptions of the whole current branch, including those after this moment. */
   interruptions(): Array<Interruption>;
-  /** The changes of availability from number `first` on. */
-  availabilitySince(first: number): Array<AvailabilityChange>;
   /** The recording so far, plus a command that is about to run and may panic. */
   recordingWith(command: Command): string;
   /** The assertions for a test of the whole branch: those that held in it. */
@@ -155,12 +151,8 @@ export declare class Engine {
   commands(): Array<string>;
   /** An example of every command, by topic. */
   commandReference(): Array<CommandReference>;
-  /** The lessons, in the order of the course. */
-  lessons(): Array<Lesson>;
   /** The lessons, the four phases and the challenges, in the order of the course. */
   course(): Array<CourseUnit>;
-  /** The challenges, in their order. */
-  challenges(): Array<Challenge>;
   /** The other built-in scenarios. */
   scenarios(): Array<Scenario>;
   /** The versions of ShardScope and OpenRaft. */
@@ -182,20 +174,6 @@ export type Activity = {
 export type ActivityKind = "election" | "split" | "snapshot";
 
 export type Availability = "writable" | "readable" | "unavailable";
-
-export type AvailabilityChange = {
-  /** The number of the change, from 0. */
-  number: number,
-  /** When it happened. */
-  timeNs: number,
-  /** First key. */
-  first: number,
-  /** Last key, inclusive. */
-  last: number,
-  /** What clients can do after the change. */
-  availability: Availability,
-  /** If the keys are writable again: how long they were unavailable. */
-  outageNs: number | null, };
 
 export type Bookmark = {
   /** The moment on screen. */
@@ -1252,7 +1230,7 @@ export type Quorum = {
   claim: string,
   /** Whether a majority does not commit the entry, because it is from an older term than the leader. */
   isOfOldTerm: boolean,
-  /** Whether a later leader has another entry in its place, so that no count can commit it. */
+  /** Whether the log of a later leader excludes the entry, so that no count can commit it. */
   isReplaced: boolean, };
 
 export type RangeComparison = {
@@ -1592,7 +1570,8 @@ export type SceneDetails = {
   commands: Array<string>,
   /** Throughput and latency in the last second. */
   performance: Performance,
-  /** The same before the last command that split or moved a shard, or changed its leader. */
+  /** The same before the last command that split or moved a shard, or changed its leader. Neither second lies
+ * in an outage: `None` if there are no two such seconds. */
   performanceBefore: Performance | null, };
 
 export type SeekPlan = {
@@ -1819,12 +1798,6 @@ export type TestResult = {
   hasPassed: boolean | null,
   /** The text of its last check. */
   text: string, digest: string, timeNs: number, };
-
-export type Timeline = {
-  /** The major events. */
-  marks: Array<EventView>,
-  /** The changes in the availability of keys. */
-  changes: Array<AvailabilityChange>, };
 
 export type Topic = "" | "add-learner" | "answer" | "applied" | "apply-split" | "balancing" | "benefit" | "campaign" | "caught-up" | "child-leads" | "clocks" | "commit" | "compacted" | "confirming" | "copied" | "crash" | "deposed" | "destroy" | "diverged" | "drain" | "dropped" | "ending" | "first-commit" | "goal" | "half-lost" | "healed" | "held" | "hot" | "is-hot" | "isolated" | "joint" | "late" | "leader" | "leads" | "learner-given-up" | "lease-ended" | "leave-joint" | "lesson" | "load" | "logged" | "majority" | "merge-absorb" | "merge-cancelled" | "merge-confirm" | "merged" | "merge-decide" | "merge-freeze" | "merge-propose" | "merge-start" | "minority" | "moved" | "move-requested" | "not-carried-out" | "not-resent" | "not-won" | "old-entry" | "overwritten" | "own-learners" | "own-split" | "pre-vote" | "promote" | "propose-split" | "refused" | "remove" | "repaired" | "replacing" | "request" | "resent" | "restart" | "room" | "script-waits" | "separated" | "silence" | "slept" | "snapshot" | "split" | "split-lost" | "split-requested" | "split-vote" | "stale-read" | "stale-route" | "start" | "stepped-down" | "stuck" | "timers" | "transfer" | "transfer-failed" | "transfer-requested" | "two-shards" | "verdict" | "vote" | "woke" | "won" | "won-back" | "write-passes" | "written";
 
