@@ -2,8 +2,8 @@
 
 use shardscope_core::runtime::Runtime;
 use shardscope_sim::{
-    Bookmark, Command, Commentary, Digest, NodeId, Options, Recording, Run, Scenario, Script,
-    SeekTarget, Session, Simulation, StopConditions, WakeOrder,
+    Bookmark, Commentary, Digest, Options, Recording, Run, Scenario, Script, SeekTarget, Session,
+    Simulation, StopConditions, WakeOrder,
 };
 
 use crate::branches::{advance_to, rerun_branch_to};
@@ -173,22 +173,6 @@ fn no_number_in_a_session_causes_a_panic() {
         drop(session.to_text());
     }
     assert!(opened > 20, "{opened}");
-}
-
-#[test]
-fn a_step_is_not_sought_for_ever_in_a_silent_cluster() {
-    let mut session = classroom();
-    for node in 1..=5 {
-        session.submit(Command::Crash { node: NodeId(node) }).expect("it is up");
-    }
-    assert!(submit(&mut session, "crash_placement"));
-    let mut slices = 0;
-    let has_time = || {
-        slices += 1;
-        slices < 100_000
-    };
-    session.advance(SeekTarget::Steps(u64::MAX), StopConditions::default(), has_time).expect("ok");
-    assert!(now(&session).time_ns < 60_000 * MS, "{:?}", now(&session));
 }
 
 #[test]

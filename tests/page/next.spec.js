@@ -1,6 +1,16 @@
 // One "next": the main button, Page Down and the element's `next()`. element.spec.js has the element.
 
-import { button, expect, open, pointOf, reachPhase, runPhases, test } from './scope.js';
+import {
+  button,
+  expect,
+  inject,
+  open,
+  pointOf,
+  reachPhase,
+  runPhases,
+  select,
+  test,
+} from './scope.js';
 import { screenOf } from './screen.js';
 
 /** @import { Page } from '@playwright/test' */
@@ -75,6 +85,17 @@ test('Page Down goes forward after a click on the timeline', async ({ page }) =>
   const clickedNs = await timeNs();
   await goOn(page, () => page.keyboard.press('PageDown'));
   expect(await timeNs()).toBeGreaterThan(clickedNs);
+});
+
+test('the wait for a phase that cannot end is given up', { tag: '@nightly' }, async ({ page }) => {
+  await open(page);
+  await runPhases(page, 2);
+  await select(page, 'node:4');
+  await inject(page, 'Crash');
+  await page.locator('#phases button').nth(2).click();
+  await expect(page.locator('body')).toHaveAttribute('data-phase', 'busy');
+  await expect(button(page, 'Play')).toBeVisible();
+  await expect(button(page, 'Fix it')).toBeVisible();
 });
 
 test('going back to phase 1 shows its steady load, not the initial fill', {

@@ -182,16 +182,9 @@ test(
   },
 );
 
-test('a step in a cluster without events ends', NIGHTLY, async ({ page }) => {
-  await openClassroom(page);
-  await openTab(page, 'Script');
-  const crashes = [1, 2, 3, 4, 5].map((node) => `crash n${node}`).join('\n');
-  await editorOf(page).fill(`${crashes}\ncrash_placement`);
-  await button(page, 'Run it now').click();
-  await expect(columnOf(page, 5)).toHaveText('n5 down');
-  for (let steps = 0; steps < 20; steps += 1) await button(page, 'Step forward').click();
-  const { screen } = await share(page);
-  expect(Number(screen.timeNs)).toBeLessThan(120e9);
+test('a link does not seek beyond the end of its recording', NIGHTLY, async ({ page }) => {
+  await open(page, stored('link-with-recording.txt').replace(/steps=\d+/, 'steps=999999999'));
+  await expect(columnOf(page, 2)).toHaveText('n2 down');
 });
 
 // Each has the four phases, and then a crash of n2. A later engine may give these commands another course.

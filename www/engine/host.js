@@ -188,7 +188,9 @@ export class EngineHost {
         if (bookmark && !wanted) opening = { ...bookmark, at: { to: 'moment', at: bookmark.at } };
       });
       await run.seek(run.playback.head(null));
-      const { divergedNs } = run.position;
+      const { divergedNs, steps } = run.position;
+      // In another build, the run can have fewer steps. A quiet cluster would need hours for the rest.
+      if (opening.at?.to === 'steps' && opening.at.at > steps) opening = { ...opening, at: null };
       return { report: await this.#goTo(opening), reader: opening.reader, divergedNs };
     } catch (error) {
       if (before && !(error instanceof WebAssembly.RuntimeError)) {

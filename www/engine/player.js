@@ -25,6 +25,8 @@ const FULL_SPEED = 10;
 const READING_NS = 12e6;
 /** A skip ends after this time, even without a new sentence. */
 const SKIP_MAX_NS = 4e9;
+/** Playback gives up on a phase, an answer or a sentence after this time. The slowest wait, for a repair, takes 30 s. */
+const WAIT_MAX_NS = 60e9;
 const LAST_PHASE = 4;
 
 export class Player {
@@ -50,6 +52,8 @@ export class Player {
     this.hasUnseenEvent = false;
     /** The virtual time at which the run stops, after the first or the last phase or a sentence; 0 if it does not. */
     this.endNs = 0;
+    /** The virtual time at which it stops waiting for any of these. */
+    this.deadlineNs = Number.POSITIVE_INFINITY;
     /** Virtual seconds per real second. */
     this.speed = 0;
     /** The time that the run must not pass, because its sentence is still being read. */
@@ -90,6 +94,8 @@ export class Player {
     this.isPlaying = true;
     this.stopsAtPhaseEnd = end === 'phaseEnd';
     this.stopsAtAnswer = end === 'answer';
+    const waits = end !== 'pause' || stopsAtSentence;
+    this.deadlineNs = waits ? this.run.position.timeNs + WAIT_MAX_NS : Number.POSITIVE_INFINITY;
     this.endNs = 0;
   }
 
@@ -257,7 +263,7 @@ export class Player {
       this.stopsAtPhaseEnd = false;
       this.endNs = timeNs + FIGURES_NS;
     }
-    if (this.endNs > 0 && timeNs >= this.endNs) this.pause();
+    if ((this.endNs > 0 && timeNs >= this.endNs) || timeNs >= this.deadlineNs) this.pause();
   }
 
   /** Advances the run between polls while the page is visible. */

@@ -30,8 +30,6 @@ pub struct RunLog {
     fired: u64,
     /// Timers fired that recorded an event.
     steps: u64,
-    /// When the last step was taken.
-    pub(crate) last_step: Time,
     pub(super) starts: StepStarts,
     /// Whether its events come from real processes. Some of their causes are then unknown.
     pub(super) is_recorded: bool,
@@ -61,7 +59,6 @@ impl RunLog {
             checkpoints,
             fired: 0,
             steps: 0,
-            last_step: Time::ZERO,
             starts,
             is_recorded: false,
         }
@@ -140,7 +137,7 @@ impl RunLog {
             });
         }
         if has_events {
-            (self.steps, self.last_step) = (self.steps + 1, fired);
+            self.steps += 1;
             observe();
         }
         if self.checkpoints.is_due(self.fired) {

@@ -7,7 +7,6 @@ mod divergence;
 mod tree;
 
 use std::collections::VecDeque;
-use std::time::Duration;
 
 use divergence::DivergenceCheck;
 use serde::{Deserialize, Serialize};
@@ -87,10 +86,6 @@ const TIMERS_PER_TIME_CHECK: u32 = 16;
 
 /// A phase can take longer than in the build that recorded it. The next one waits at most this long for its end.
 const PHASE_DELAY_MAX_NS: u64 = 5_000_000_000;
-
-/// A run gives up on a step or an event after this long without a step. Timers can fire for ever without one, such as
-/// those of a lone follower whose election timer is held. The slowest reaction of a cluster, a repair, takes 30 s.
-const SILENCE_MAX: Duration = Duration::from_secs(40);
 
 impl<C: SimulatedCluster> Run<C> {
     /// A run at its start. If the options name a scenario, the run follows its script.
@@ -357,15 +352,7 @@ impl<C: SimulatedCluster> Run<C> {
             if fired.is_multiple_of(TIMERS_PER_TIME_CHECK) && !has_time() {
                 return Ok(StopReason::Paused);
             }
-            let mut limit = limit.min(Time::from_nanos(target.latest_ns()));
-            if limit.as_nanos() == u64::MAX && !matches!(target, SeekTarget::Time(_)) {
-                let log = self.simulation.log();
-                let last_command = log.commands().last().map_or(0, |timed| timed.time_ns);
-                limit = log.last_step.max(Time::from_nanos(last_command)) + SILENCE_MAX;
-                if log.next_due().is_none_or(|due| due > limit) {
-                    return Ok(StopReason::TargetReached);
-                }
-            }
+            let limit = limit.min(Time::from_nanos(target.latest_ns()));
             let next = self.simulation.log().next_due();
             if next.is_none_or(|due| due > limit)
                 && (limit <= self.simulation.log().time() || limit.as_nanos() == u64::MAX)
