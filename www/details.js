@@ -87,7 +87,7 @@ export function createDetails(store, session, address, history, captions, scene)
   const dialogs = {
     course,
     gallery: createGallery(store, session, history, course),
-    share: createShareSheet(store, session, address),
+    share: createShareSheet(store, session, address, captions),
     files: wireFiles(store, session, isOwnApplication() ? null : wireAssertions(session)),
   };
   return { story, parts, dialogs };

@@ -119,11 +119,13 @@ export class Session {
   /**
    * Starts a scenario, and plays it.
    * @param {string} name
-   * @param {{ seed?: string, opening?: Opening }} [options] the seed, by default that of this run; where to open it instead of playing
+   * @param {{ seed?: string, opening?: Opening, plays?: boolean }} [options] by default with the seed of this run, from its start
    */
-  startScenario(name, { seed = this.store.state.view?.seed ?? '7', opening = FIRST_VIEW } = {}) {
+  startScenario(name, options = {}) {
+    const { seed = this.store.state.view?.seed ?? '7', opening = FIRST_VIEW } = options;
+    const { plays = !opening.at } = options;
     const startOptions = { scenario: name, shards: 0, script: '' };
-    const how = { startOptions, plays: !opening.at, waits: !opening.at, opening };
+    const how = { startOptions, plays, waits: !opening.at, opening };
     return this.#orShowProblem(this.#replaceRun(how, 'start', seed, name, null, opening));
   }
 

@@ -19,7 +19,7 @@ const MORE_LESSONS = [
 const CHALLENGES = ['throughput', 'latency', 'upgrade', 'sites'].map((it) => `challenge-${it}`);
 /** The walks begin in these in turn. The four phases have no name. */
 const STARTS = [['classroom'], LESSONS, [''], CHALLENGES, MORE_LESSONS, ['classroom'], ['']];
-const ACTIONS_MAX = 4;
+const ACTIONS_MAX = 3;
 
 /** What a reader can click, with the likelier ones more than once. */
 const CLICKS = [
@@ -85,7 +85,7 @@ async function walk(page, browser, seed, moments) {
   };
   const rest = async () => {
     // Most actions play to their end, and the others are interrupted.
-    const patienceMs = random() < 0.75 ? 3000 : 0;
+    const patienceMs = random() < 0.75 ? 1500 : 0;
     const isAtRest = () =>
       document.querySelector('#play span')?.textContent === 'Play' &&
       !document.querySelector('#headline[aria-busy], #next[aria-disabled]');

@@ -37,10 +37,7 @@ export class Dialogs {
     this.loop = loop;
     /** @type {Promise<LoadedDialogs | null | undefined> | null} */
     this.loaded = null;
-    buttonById('share').addEventListener('click', () => {
-      captions.cancel();
-      this.#open(({ share }) => share.open());
-    });
+    buttonById('share').addEventListener('click', () => this.#open(({ share }) => share.open()));
     buttonById('gallery').addEventListener('click', () => this.openGallery());
     buttonById('course').addEventListener('click', () =>
       this.#open(({ course }) => course?.open()),

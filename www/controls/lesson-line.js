@@ -121,16 +121,18 @@ export class LessonLine {
   async #flip() {
     const { store, session } = this;
     await session.lastAction;
-    const { commentary, view, playing } = store.state;
+    const { commentary, view, playing, isRunningScript } = store.state;
     const other = commentary?.lessonSwitch?.other;
     if (!other || !view) return;
     if (!commentary?.lesson?.rule) {
       await session.startScenario(other);
       return;
     }
-    await session.startScenario(other, { opening: { at: { to: 'time', at: view.timeNs + 1 } } });
+    await session.startScenario(other, {
+      opening: { at: { to: 'time', at: view.timeNs + 1 } },
+      plays: playing && isRunningScript,
+    });
     if (!commentary?.followsLesson)
       store.set({ notice: 'This is the lesson without your changes' });
-    if (playing && store.state.isRunningScript) await session.play();
   }
 }

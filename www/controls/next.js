@@ -72,7 +72,7 @@ export class Next {
       return command ? session.submitAndShow(command) : session.nextPhase();
     }
     // Continue the running phase. The command may complete it at once, and the next phase must not start then.
-    if (command) await session.submit(command);
+    if (command) session.submit(command);
     const followsScript = isRunningScript && view.timeNs >= (bookmark?.reader.openingEndNs ?? 0);
     return followsScript ? session.play() : session.runToPhase(view.phase.running);
   }

@@ -16,10 +16,13 @@ const NOT_COPIED = 'The browser does not allow this page to copy';
  * @param {Store} store
  * @param {import('../session.js').Session} session
  * @param {Address} address
+ * @param {import('./captions.js').CaptionSteps} captions
  */
-export function createShareSheet(store, session, address) {
+export function createShareSheet(store, session, address, captions) {
   return {
     async open() {
+      // A move between sentences would go on behind the sheet.
+      captions.cancel();
       if (isOwnApplication()) {
         const name = `seed-${store.state.view?.seed}.html`;
         render(
@@ -30,7 +33,7 @@ export function createShareSheet(store, session, address) {
         await session.pause();
         return;
       }
-      const made = address.showNow();
+      const made = captions.lastMove.then(() => address.showNow());
       const isCopied = await copy(made);
       const link = await made;
       const notice = isCopied ? 'Link copied: it opens this run, at this moment' : NOT_COPIED;

@@ -228,7 +228,7 @@ function inChallenge(state) {
   if (result === 'failed' && !isInPast && bookmark?.reader.testedAt?.timeNs === headNs)
     return {
       ...toNextUnit(state, 'Skip this challenge'),
-      about: 'Or change your cluster, and test it again',
+      about: 'Or change your cluster first',
     };
   return call('Test my cluster', 'See if it meets the goal', 'testChallenge');
 }
