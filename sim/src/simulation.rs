@@ -146,6 +146,9 @@ impl Simulation {
                 Command::Phase { phase } => phases.start(*phase, cluster, observer),
                 command => cluster.apply(command),
             }?;
+            if command.is_narration() {
+                observer.history.note_caption();
+            }
             phases.note_command(command, cluster, observer);
             narrator.note_command(command, cluster, &observer.history);
             Ok(())

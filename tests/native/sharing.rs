@@ -95,7 +95,7 @@ fn undoing_a_command_opens_a_new_branch() {
     let branches = session.branches();
     let names = branches.iter().map(|b| (b.name.as_str(), b.outcome.outage_ns > 300 * MS));
     let names: Vec<_> = names.collect();
-    assert_eq!(names, [("Original run", true), ("Undone: Crash n1 (1.700 s)", false)]);
+    assert_eq!(names, [("Original run", true), ("Without “Crash n1” (1.700 s)", false)]);
 }
 
 /// Events that happen on both branches are listed with both times.

@@ -121,7 +121,7 @@ test('Undo returns to the run before Reset', NIGHTLY, async ({ page }) => {
   await expectScreen(page, split);
   await page.locator('#undo').click();
   await reachPhase(page, 1);
-  await expect(page.getByTestId('branches')).toContainText('Undone: Next phase');
+  await expect(page.getByTestId('branches')).toContainText('Without “Next phase”');
 });
 
 test('a reload keeps the answer to a question, and its verdict', NIGHTLY, async ({ page }) => {
@@ -181,6 +181,24 @@ test(
     await expect(editorOf(page)).toHaveValue('# mine');
   },
 );
+
+test('a tried script and its link end with the same sentence', NIGHTLY, async ({ page }) => {
+  await open(page);
+  await openTab(page, 'Script');
+  await editorOf(page).fill('after 100 ms crash leader for 1 s\nsay "Back again"\nwait 3 s');
+  await button(page, 'Run it now').click();
+  await expect.poll(async () => Number((await screenOf(page)).timeNs)).toBeGreaterThan(6e9);
+  await button(page, 'Play').waitFor();
+  await expect(page.locator('#headline')).toHaveText('Back again');
+});
+
+test('a script that waits in vain says for what', NIGHTLY, async ({ page }) => {
+  await open(page);
+  await openTab(page, 'Script');
+  await editorOf(page).fill('crash leader of shard_b');
+  await button(page, 'Run it now').click();
+  await expect(page.locator('#problem')).toContainText('still waiting: line 1 names shard_b');
+});
 
 test('a link does not seek beyond the end of its recording', NIGHTLY, async ({ page }) => {
   await open(page, stored('link-with-recording.txt').replace(/steps=\d+/, 'steps=999999999'));

@@ -241,7 +241,7 @@ test('undo removes the last command, and keeps a branch with it', async ({ page 
   await expect(columnOf(page, 1)).toHaveText('n1');
   const branches = page.getByTestId('branches').getByRole('listitem');
   await expect(branches).toHaveCount(2);
-  await expect(branches.last()).toContainText('Undone: Crash n1');
+  await expect(branches.last()).toContainText('Without “Crash n1”');
   await clickAndMove(page, 'Step forward');
   await expect(columnOf(page, 1)).toHaveText('n1');
 });

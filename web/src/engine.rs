@@ -198,9 +198,12 @@ shardscope_engine::declare_calls! {
             self.simulation().scene_details()
         }
 
-        /// Names the first line of the last script that has run later than it says; empty if there is none.
+        /// A sentence about a script that waits for too long, or has run a line late; otherwise empty.
         fn scriptWarning(&mut self) -> String {
-            self.session().run().script_warning().unwrap_or_default().into()
+            let run = self.session().run();
+            let waits = run.script_delay().map(|delay| format!("The script is still waiting: {delay}."));
+            let is_late = || run.script_warning().map(|late| format!("The script continues, but {late}."));
+            waits.or_else(is_late).unwrap_or_default()
         }
 
         /// The listed events after number `seq`. If there are more than a thousand, the newest thousand.

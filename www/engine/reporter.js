@@ -56,8 +56,7 @@ export class Reporter {
     this.sent = view ?? this.sent;
     const warning = view ? run.scriptWarning() : '';
     const isNew = warning !== '' && warning !== this.warned;
-    const scriptError =
-      player.scriptError || (isNew ? `The script continues, but ${warning}.` : '');
+    const scriptError = player.scriptError || (isNew ? warning : '');
     player.scriptError = '';
     this.warned = warning || this.warned;
     return {

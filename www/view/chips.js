@@ -138,7 +138,7 @@ class Chip {
       geometry.size.logShard === replica.shard &&
       votersOf(view, replica.shard).some(({ term }) => term < replica.term);
     const facts = factsOf(replica, view, detail);
-    const drawn = [isAhead, isChosen, detail, rim, silence, remark?.words, facts].join();
+    const drawn = [isAhead, isChosen, detail, rim, silence, JSON.stringify(remark), facts].join();
     if (drawn === this.drawn && geometry === this.fitted) return;
     this.drawn = drawn;
     moveTo(this.element, box.x, box.y);

@@ -192,15 +192,16 @@ function afterScenario(state) {
 /**
  * @param {State} state
  * @param {string} [label]
+ * @param {string} [hint] in place of the unit's title
  * @returns {Action}
  */
-function toNextUnit(state, label = 'Next lesson') {
+function toNextUnit(state, label = 'Next lesson', hint = '') {
   const next = nextUnitOf(state);
   if (!next) {
     const about = 'See the other scenarios';
     return { label: 'What else can happen?', about, busy: false, opensGallery: true };
   }
-  const { name: scenario, title: about } = next;
+  const [scenario, about] = [next.name, hint || next.title];
   return {
     label: scenario === FIRST_CHALLENGE ? 'Your turn' : label,
     about,
@@ -226,10 +227,7 @@ function inChallenge(state) {
     return call('Undo this step', 'Continue from just before it', 'undo');
   // The same test would fail again.
   if (result === 'failed' && !isInPast && bookmark?.reader.testedAt?.timeNs === headNs)
-    return {
-      ...toNextUnit(state, 'Skip this challenge'),
-      about: 'Or change your cluster first',
-    };
+    return toNextUnit(state, 'Skip this challenge', 'Or change your cluster first');
   return call('Test my cluster', 'See if it meets the goal', 'testChallenge');
 }
 

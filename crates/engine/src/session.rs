@@ -316,8 +316,10 @@ impl<C: SimulatedCluster> Session<C> {
         }
         self.tree.fork(&self.run)?;
         self.run.clear_schedule();
-        let skipped = next.filter(is_manual).map(|it| branch_name(&it.timed.command, now.time_ns));
-        self.tree.rename(None, &format!("Undone: {}", skipped.as_deref().unwrap_or("a script")));
+        let name = next.filter(is_manual).map_or("Without the script".into(), |skipped| {
+            format!("Without “{}” ({})", skipped.timed.command.label(), seconds(now.time_ns, 3))
+        });
+        self.tree.rename(None, &name);
         Ok(())
     }
 

@@ -40,7 +40,7 @@ pub struct ClusterHistory {
     /// changes.
     pub(super) moved: Option<Time>,
     is_in_phase: bool,
-    /// When the first script of this run ended; `None` while it runs, or without one.
+    /// When the script that gave the newest caption ended; `None` while it runs, or without one.
     pub(super) script_ended: Option<Time>,
     /// For each shard that a split created: its parent, and the log index of the split.
     pub(super) origins: LiteMap<ShardId, (ShardId, u64)>,
@@ -166,7 +166,12 @@ impl ClusterHistory {
         self.outages.clients.abandon(now.as_nanos());
     }
 
-    /// Records that the first script of this run has ended. From now on, its last caption can become outdated.
+    /// Records a script's caption, which stands until that script has ended.
+    pub(crate) fn note_caption(&mut self) {
+        self.script_ended = None;
+    }
+
+    /// Records that a script has ended. From now on, its last caption can become outdated.
     pub(crate) fn end_script(&mut self, now: Time) {
         self.script_ended.get_or_insert(now);
     }

@@ -27,6 +27,8 @@ pub struct Run<C> {
     /// The script that the last one has replaced. It continues if that one is undone.
     replaced_script: Option<ScriptRunner>,
     script_warning: Option<String>,
+    /// Since when the script has been waiting for an event, a leader or a message.
+    waits_since: Option<Time>,
     /// The later commands of this branch, each with its index among all commands. Commands from
     /// scripts are left out: the script gives them again.
     scheduled: VecDeque<(usize, RecordedCommand)>,
@@ -87,6 +89,9 @@ const TIMERS_PER_TIME_CHECK: u32 = 16;
 /// A phase can take longer than in the build that recorded it. The next one waits at most this long for its end.
 const PHASE_DELAY_MAX_NS: u64 = 5_000_000_000;
 
+/// A script that waits longer than this for an event has probably named the wrong one. An election takes a few seconds.
+const USUAL_WAIT_S: u64 = 15;
+
 impl<C: SimulatedCluster> Run<C> {
     /// A run at its start. If the options name a scenario, the run follows its script.
     ///
@@ -131,6 +136,7 @@ impl<C: SimulatedCluster> Run<C> {
             script: None,
             replaced_script: None,
             script_warning: None,
+            waits_since: None,
             scheduled: VecDeque::new(),
             by_script: Vec::new(),
             scripts: Vec::new(),
@@ -267,8 +273,23 @@ impl<C: SimulatedCluster> Run<C> {
         self.script_warning.as_deref()
     }
 
+    /// Says what a script waits for, if that takes unusually long. A phase explains its own delay.
+    #[must_use]
+    #[doc(hidden)]
+    pub fn script_delay(&self) -> Option<String> {
+        let script = self.script.as_ref().filter(|script| !script.awaits_phase())?;
+        (self.simulation.log().time().since(self.waits_since?).as_secs() >= USUAL_WAIT_S).then(
+            || {
+                format!(
+                    "{} did not happen within {USUAL_WAIT_S} s",
+                    script.waiting_for(&self.simulation)
+                )
+            },
+        )
+    }
+
     fn start_script(&mut self, script: Script) {
-        self.script_warning = None;
+        (self.script_warning, self.waits_since) = (None, None);
         self.replaced_script =
             self.script.replace(ScriptRunner::new(script.clone(), &self.simulation));
         self.scripts.push(StartedScript { at: self.simulation.log().moment(), script });
@@ -407,6 +428,8 @@ impl<C: SimulatedCluster> Run<C> {
         if matches!(next, Some(NextStep::Run(_))) && self.script_warning.is_none() {
             self.script_warning = self.script.as_ref().and_then(ScriptRunner::warning);
         }
+        let since = self.waits_since.unwrap_or(Time::from_nanos(now.time_ns));
+        self.waits_since = matches!(next, Some(NextStep::WaitForEvent)).then_some(since);
         match next {
             None | Some(NextStep::WaitForEvent) => Ok(Some(limit)),
             Some(NextStep::WaitUntil(time)) => Ok(Some(limit.min(time))),

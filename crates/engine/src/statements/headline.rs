@@ -18,7 +18,7 @@ const STEP_MAX_NS: u64 = 500_000_000;
 /// The state of a run's script and phases, which the view does not contain.
 #[derive(Clone, Copy, Default)]
 pub struct Story {
-    /// When the first script ended.
+    /// When the script that gave the newest caption ended.
     pub script_ended: Option<Time>,
     /// Whether the newest caption is no longer true.
     pub is_caption_outdated: bool,
