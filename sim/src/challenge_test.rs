@@ -17,8 +17,8 @@ use crate::simulation::Simulation;
 use crate::view::Interruption;
 use shardscope_core::id::NodeId;
 use shardscope_engine::cluster::SimulatedCluster;
-use shardscope_engine::statements::list;
 use shardscope_engine::view::Fault;
+use shardscope_engine::words::list;
 use shardscope_runtime::time_text::span;
 
 const SECOND_NS: u64 = 1_000_000_000;

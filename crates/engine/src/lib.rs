@@ -29,6 +29,7 @@ pub mod shrink;
 pub mod statements;
 pub mod typed_text;
 pub mod view;
+pub mod words;
 
 use shardscope_runtime::{
     checker, event, id, key, network, operation, runtime, status, time_text, trace, traffic, wire,

@@ -3,7 +3,7 @@
 use std::fmt;
 
 use shardscope_core::id::NodeId;
-use shardscope_engine::statements::list;
+use shardscope_engine::words::list;
 
 /// A bit for each node. A page shows far fewer than 32.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

@@ -10,7 +10,7 @@ use shardscope_core::id::{NodeId, ShardId};
 use shardscope_core::key::Key;
 use shardscope_core::operation::{Answer, Change, Operation, WriteAnswer};
 use shardscope_core::runtime::Time;
-use shardscope_engine::statements::list;
+use shardscope_engine::words::list;
 use shardscope_runtime::time_text::span;
 
 /// Maximum number of requests that the client shows.

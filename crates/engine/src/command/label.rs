@@ -1,7 +1,7 @@
 //! Commands in words, for the names of branches.
 
 use super::Command;
-use crate::statements::list;
+use crate::words::list;
 
 impl Command {
     /// The command as a short imperative, such as "Time out n2". It leaves out details such as delays.

@@ -3,8 +3,8 @@
 use super::ReportSection;
 use super::text::{unfinished, with_remarks};
 use crate::replay::{CauseSearch, Question, Removal, ReplayCount, Subject, Symptom};
-use crate::statements::list;
 use crate::time_text::{clock, span};
+use crate::words::list;
 
 /// Describes a symptom as the object of "had".
 fn outcome(symptom: Symptom) -> String {

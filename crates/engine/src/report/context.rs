@@ -5,7 +5,7 @@ use super::text::counted;
 use crate::cluster::SimulatedCluster;
 use crate::replay::BEHAVIOURS;
 use crate::script::{changed_options, option_number};
-use crate::statements::list;
+use crate::words::list;
 
 pub(super) fn section(run: &impl SimulatedCluster) -> Option<ReportSection> {
     let mut text = Vec::new();

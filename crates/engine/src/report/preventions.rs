@@ -7,9 +7,9 @@ use crate::replay::{
     CauseSearch, ConfidenceInterval, Countermeasure, MeasuredReplay, Question, ReplaySummary,
     Symptom,
 };
-use crate::statements::list;
 use crate::time_text::{seconds, span};
 use crate::view::OUTAGE_MIN_NS;
+use crate::words::list;
 
 const NOTHING: &str = "None of these changes clearly helps.";
 

@@ -4,13 +4,12 @@
 
 use super::circumstances::emptied_nodes;
 use super::obstacle::{obstacle, own_trouble, replica_on};
-use super::wording::{
-    FROZEN, UNCONFIRMED, leader_trouble, list, node_names, number, troubles, word,
-};
+use super::wording::{FROZEN, UNCONFIRMED, leader_trouble, node_names, number, troubles, word};
 use crate::status::LEARNER_LAG_MAX;
 use crate::view::{
     ClientView, ExplanationView, Handover, Obstacle, ReplicaView, RoleView, ShardView, View,
 };
+use crate::words::list;
 
 /// Maximum number of explanations, to keep their list readable.
 const EXPLANATIONS_MAX: usize = 24;

@@ -10,6 +10,7 @@ use crate::time_text::{clock, span};
 use crate::view::{
     DiskFault, Fault, Handover, Interruption, MissingVoter, Obstacle, Statement, Trouble,
 };
+use crate::words::list;
 
 /// More ranges than this are counted, not listed.
 const RANGES_MAX: usize = 2;
@@ -489,17 +490,6 @@ pub(super) fn leader_trouble(trouble: Trouble) -> &'static str {
 
 pub(super) fn node_names(nodes: &[u16]) -> Vec<String> {
     nodes.iter().map(|node| format!("n{node}")).collect()
-}
-
-/// Lists names as in a sentence: `n1, n2 or n3`.
-#[must_use]
-pub fn list(names: &[String], conjunction: &str) -> String {
-    match names.split_last() {
-        Some((last, others)) if !others.is_empty() => {
-            format!("{} {conjunction} {last}", others.join(", "))
-        }
-        _ => names.concat(),
-    }
 }
 
 /// Spells a number for use in a sentence.

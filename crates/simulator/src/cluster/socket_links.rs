@@ -6,7 +6,7 @@ use std::net::SocketAddr;
 use std::rc::Rc;
 use std::time::Duration;
 
-use shardscope_engine::statements::list;
+use shardscope_engine::words::list;
 use shardscope_runtime::event::EventKind;
 use shardscope_runtime::id::NodeId;
 use shardscope_runtime::runtime::Time;

@@ -3,11 +3,12 @@
 use std::time::Duration;
 
 use shardscope_engine::group::{ALL, GroupReplica, GroupState};
-use shardscope_engine::statements::{list, newest_caption};
+use shardscope_engine::statements::newest_caption;
 use shardscope_engine::view::{
     Availability, LogEntryView, LogView, NodeStatus, NodeView, ProgressView, ReplicaView, RoleView,
     View,
 };
+use shardscope_engine::words::list;
 use shardscope_runtime::event::Role;
 use shardscope_runtime::id::{NodeId, ShardId, term_of};
 use shardscope_runtime::network::Payload;

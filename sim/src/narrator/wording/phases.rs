@@ -9,7 +9,8 @@ use crate::narrator::topic::Topic;
 use crate::phase::PhasePlan;
 use crate::stage::{Subject, Which};
 use crate::view::{PhaseView, View};
-use shardscope_engine::statements::{leaders_text, list};
+use shardscope_engine::statements::leaders_text;
+use shardscope_engine::words::list;
 use shardscope_runtime::status::LEARNER_LAG_MAX;
 
 /// Rates and latencies cover the last second, so they show a change only after this time.
