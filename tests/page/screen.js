@@ -20,7 +20,7 @@ export function screenOf(page) {
       digest: texts('[data-testid=digest]'),
       timeNs: document.querySelector('[data-testid=time]')?.getAttribute('data-ns'),
       placement: texts('[data-testid=placement] :is(th, td)'),
-      replicas: texts('.chip[data-pick]').split(' | ').sort(),
+      replicas: texts('.chip[data-pick]:not([style*="display: none"])').split(' | ').sort(),
       headline: texts('#headline'),
       verdict: hasVerdict ? texts('[data-testid=checks] li') : '',
       answer: texts('[data-testid=prediction] p, [data-testid=result], #outcome .pending'),

@@ -137,8 +137,12 @@ class Chip {
     const isAhead =
       geometry.size.logShard === replica.shard &&
       votersOf(view, replica.shard).some(({ term }) => term < replica.term);
-    const facts = factsOf(replica, view, detail);
-    const drawn = [isAhead, isChosen, detail, rim, silence, JSON.stringify(remark), facts].join();
+    const words = wordsOf(replica, view, geometry, look);
+    // No command applies to a shard that was merged away.
+    const isButton = shardOf(replica, view) !== undefined;
+    const level = replica.catchUpPermille ?? 0;
+    const marks = [isAhead, isChosen, isButton, hasRim, rim, level, silence, remark?.isBad];
+    const drawn = JSON.stringify([words, marks]);
     if (drawn === this.drawn && geometry === this.fitted) return;
     this.drawn = drawn;
     moveTo(this.element, box.x, box.y);
@@ -156,11 +160,9 @@ class Chip {
     setAttribute(this.element, 'class', classes.filter(Boolean).join(' '));
     if (this.fitted !== geometry) this.#fit(geometry.disc(row));
     this.fitted = geometry;
-    this.#write(place, view, geometry, look);
+    this.#write(place, words, geometry, remark?.isBad);
     setAttribute(this.rim, 'stroke-dasharray', `${rim} 1000`);
-    this.level.style.transform = `translateY(${2 - 2 * ((replica.catchUpPermille ?? 0) / 1000)}px)`;
-    // No command applies to a shard that was merged away.
-    const isButton = shardOf(replica, view) !== undefined;
+    this.level.style.transform = `translateY(${2 - 2 * (level / 1000)}px)`;
     setAttribute(this.element, 'role', isButton ? 'button' : 'img');
     setAttribute(this.element, 'data-pick', isButton ? `replica:${replica.id}` : null);
     setAttribute(this.element, 'aria-pressed', isButton ? String(isChosen) : null);
@@ -177,20 +179,14 @@ class Chip {
   /**
    * Writes the role, a tag such as the term, and a line about what the replica does.
    * @param {Place} place
-   * @param {View} view
+   * @param {ReturnType<typeof wordsOf>} words
    * @param {Geometry} geometry
-   * @param {Look} look
+   * @param {boolean} [isBold] whether the line about the task is bold
    */
-  #write({ replica, row }, view, geometry, { detail, remark }) {
-    const { chipW, isStacked, font, size } = geometry;
+  #write({ replica, row }, words, geometry, isBold) {
+    const { shard, roles, isNamed, tags, news, usual, name, facts } = words;
+    const { chipW, isStacked, font } = geometry;
     const [{ chipH }, disc] = [geometry.row(row), geometry.disc(row)];
-    const shard = shardName(view, replica.shard);
-    const roles = rolesOf(replica, view);
-    const isNamed = view.shards.length > (size.hasBar ? SHARDS_UNNAMED_MAX : 1);
-    const tags = tagsOf(replica, view, geometry, detail);
-    const isUrgent = replica.role === 'candidate' || silenceOf(replica, view) !== '';
-    const said = remark && (remark.isUrgent || !isUrgent) ? remark.words : null;
-    const news = detail === 'numbers' ? progress(replica, view) : (said ?? tasksOf(replica, view));
     const [x, end] = [disc.x + disc.r + (geometry.roomy ? 7 : 3), chipW - (geometry.roomy ? 6 : 2)];
     const hasLines = chipH >= (isStacked ? 32 : 30);
     const titleX = isStacked && hasLines ? 3 : x;
@@ -207,8 +203,8 @@ class Chip {
     const beside =
       isStacked && hasLines && isNamed ? names : tags.slice(0, isUsual ? 1 : undefined);
     const tag = fitting(beside, end - tagX, font.small);
-    const below = news ?? [...(tag ? [] : tags), ...usualTasksOf(replica)];
-    const task = hasTask ? fitting(below, end - titleX, font.small, remark?.isBad) : '';
+    const below = news ?? [...(tag ? [] : tags), ...usual];
+    const task = hasTask ? fitting(below, end - titleX, font.small, isBold) : '';
     const titleY = isStacked && hasLines ? 29 : chipH / 2 + (task ? -2 : 4);
     /** @type {[text: string, x: number, y: number][]} */
     const lines = [
@@ -222,16 +218,33 @@ class Chip {
       setPosition(line, left, y);
       if (replica.role === 'candidate') colourVotes(line);
     });
-    const node = view.nodes.find((n) => n.id === replica.node)?.name ?? '';
     setText(this.letter, LETTERS[replica.role]);
-    setName(
-      this.element,
-      `${shard} on ${node}`,
-      roleWord(replica.role),
-      `term ${replica.term}`,
-      ...(said?.slice(0, 1) ?? []),
-    );
+    setName(this.element, name, ...facts);
   }
+}
+
+/**
+ * Everything that a chip can say. A chip is drawn again when this changes, and it reads the view nowhere else.
+ * @param {Replica} replica
+ * @param {View} view
+ * @param {Geometry} geometry
+ * @param {Look} look
+ */
+function wordsOf(replica, view, geometry, { detail, remark }) {
+  const shard = shardName(view, replica.shard);
+  const node = view.nodes.find(({ id }) => id === replica.node)?.name ?? '';
+  const isUrgent = replica.role === 'candidate' || silenceOf(replica, view) !== '';
+  const said = remark && (remark.isUrgent || !isUrgent) ? remark.words : null;
+  return {
+    shard,
+    roles: rolesOf(replica, view),
+    isNamed: view.shards.length > (geometry.size.hasBar ? SHARDS_UNNAMED_MAX : 1),
+    tags: tagsOf(replica, view, geometry, detail),
+    news: detail === 'numbers' ? progress(replica, view) : (said ?? tasksOf(replica, view)),
+    usual: usualTasksOf(replica),
+    name: `${shard} on ${node}`,
+    facts: [roleWord(replica.role), `term ${replica.term}`, ...(said?.slice(0, 1) ?? [])],
+  };
 }
 
 /**
@@ -283,25 +296,6 @@ function silenceOf({ role, node, electionLeftPermille, leaderHeardNs }, view) {
   const isLate = role === 'follower' && (electionLeftPermille ?? 1000) < TIMING_OUT_PERMILLE;
   const isShown = isLate && leaderHeardNs !== null && view.nodes[node - 1]?.status === 'up';
   return isShown ? `${(leaderHeardNs / 1e9).toFixed(1)} s` : '';
-}
-
-/**
- * Everything that a chip shows of its replica, except the rim.
- * @param {Replica} replica
- * @param {View} view
- * @param {Detail} detail
- */
-function factsOf(replica, view, detail) {
-  const { role, term, catchUpPermille, votesGranted, votesHeard, range, awaitsSplit } = replica;
-  const { confVer, handover, availability } = shardOf(replica, view) ?? {};
-  const own = [role, term, catchUpPermille, votesGranted, votesHeard, range, awaitsSplit];
-  const { status } = view.nodes.find(({ id }) => id === replica.node) ?? {};
-  const facts = [own, replica.epoch, confVer, handover, availability, status];
-  // A learner depends on the other replicas, which change with every step.
-  if (role === 'learner') return [facts, view.steps];
-  return detail === 'numbers'
-    ? [facts, replica.applied, replica.committed, replica.lastLog]
-    : facts;
 }
 
 /**
