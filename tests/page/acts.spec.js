@@ -183,8 +183,8 @@ test('the example script runs on a fresh page', async ({ page }) => {
   await button(page, 'Run it now').click();
   const captions = page.locator('#captions');
   await expect(captions).toContainText('The old leader is back');
-  // The leader moves after the last caption, so the headline says who leads now.
-  await expect(page.locator('#headline')).toHaveText(/^n\d serves all 200 keys/);
+  // A script's last caption stands for all that happens until the script ends, as it does in the script's link.
+  await expect(page.locator('#headline')).toHaveText('The leadership moves on');
   await expect(button(page, 'Play')).toBeVisible();
   await expect(page.getByRole('alert')).toBeHidden();
 });
