@@ -114,7 +114,6 @@
 pub mod plant;
 
 pub mod client;
-mod deprecated;
 pub mod disk;
 #[doc(hidden)]
 pub mod guard;
@@ -132,4 +131,4 @@ pub mod timeouts;
 pub use shardscope_runtime::{event, id, key, network, operation, probe, runtime, trace, traffic};
 
 #[doc(hidden)]
-pub use shardscope_runtime::{checker, insertion_sort, wire};
+pub use shardscope_runtime::{checker, wire};

@@ -15,8 +15,6 @@ use crate::raft::transport::Carrier;
 use crate::raft::{RaftMessage, RaftReply};
 use crate::traffic::MessageKind;
 
-#[doc(hidden)]
-pub use crate::deprecated::message::*;
 
 /// The payload of a network message.
 #[derive(Clone, Debug, Serialize, Deserialize)]

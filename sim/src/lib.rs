@@ -62,7 +62,6 @@
 mod challenge_test;
 mod checker;
 mod cluster;
-mod deprecated;
 mod engine;
 mod lesson_endings;
 mod medium;
@@ -108,7 +107,7 @@ pub use script::Script;
 pub use simulation::{Budget, Condition, Progress, Simulation};
 pub use version::{OPENRAFT_VERSION, VERSION};
 
-// Only the page, the tools and older programs need the rest.
+// Only the page and the tools need the rest.
 
 #[doc(hidden)]
 pub use shardscope_core::{
@@ -123,8 +122,6 @@ pub use shardscope_engine::{
     rust_test::TestAssertions,
 };
 
-#[doc(hidden)]
-pub use deprecated::*;
 
 #[doc(hidden)]
 pub use self::{

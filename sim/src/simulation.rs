@@ -20,7 +20,7 @@ use crate::observer::{Narration, Observer, SceneDetails, Violation, shard_withou
 use crate::options::Options;
 use crate::scenario::{Challenge, Lesson, Phases};
 use crate::view::{
-    AvailabilityChange, CauseView, EventView, Interruption, MessageDiagram, MessageHistoryView,
+    AvailabilityChange, CauseView, EventView, Interruption, MessageDiagram,
     Outage, OutcomeView, View,
 };
 use shardscope_core::client::Client;
@@ -553,14 +553,6 @@ impl Simulation {
     #[must_use]
     pub fn causes_of(&self, event: u64) -> Vec<CauseView> {
         self.log.causes_of(event)
-    }
-
-    /// The messages that were in flight between nodes during the last `span_ns` nanoseconds, as far
-    /// as the trace keeps their events.
-    #[must_use]
-    #[doc(hidden)]
-    pub fn message_history(&self, span_ns: u64) -> MessageHistoryView {
-        self.log.message_history(span_ns)
     }
 
     /// The messages between nodes in a period of any length, in nanoseconds, with its elections, splits and snapshots.

@@ -7,7 +7,6 @@ mod conformance;
 mod commands;
 mod engine;
 mod going_back;
-mod old_paths;
 mod phases;
 mod recordings;
 

@@ -168,7 +168,7 @@ fn a_diagram_of_a_whole_run_names_its_activities_and_says_what_is_missing() {
         "{:?}",
         diagram.activities
     );
-    let has = |kind| diagram.history.crossings.iter().any(|message| message.kind == kind);
+    let has = |kind| diagram.messages.iter().any(|message| message.kind == kind);
     assert!(diagram.folded > 300 && has(MessageKind::Vote) && !has(MessageKind::Heartbeat));
     assert!(diagram.complete_from_ns > 0);
 }

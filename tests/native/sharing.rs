@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use shardscope_sim::view::OperationStatus;
+use shardscope_sim::view::{NodeStatus, OperationStatus};
 use shardscope_sim::{
     Command, NodeId, Options, Recording, Run, Script, SeekTarget, Session, Simulation,
     TestAssertions,
@@ -136,14 +136,12 @@ fn the_exported_rust_test_is_up_to_date() {
     compare_with_golden("copied_test.rs", &recording.to_rust_test_with(assertions));
 }
 
-/// `stable_api` compiles and runs this file, which the first version exported. A digest holds for one engine only, so
-/// the last one is that of this engine.
+/// The first published page has saved this recording. Its digest holds only for that build.
 #[test]
-fn the_digest_in_the_older_rust_test_is_up_to_date() {
-    let file = include_str!("../golden/copied_test_0_1.rs");
-    let text = file.split('#').find(|part| part.starts_with("\"{")).expect("it has a recording");
-    let recording = Recording::from_text(text.trim_matches('"')).expect("it is intact");
-    let now = Run::replay(&recording).expect("no command is refused").simulation().digest();
-    let renewed = file.replace(&recording.end.digest.to_string(), &now.to_string());
-    compare_with_golden("copied_test_0_1.rs", &renewed);
+fn a_recording_of_the_first_version_replays() {
+    let text = include_str!("../golden/first_recording.json");
+    let recording = Recording::from_text(text).expect("it is intact");
+    let run = Run::replay(&recording).expect("no command is refused");
+    let view = run.simulation().view();
+    assert_eq!((view.shards.len(), view.nodes[0].status), (2, NodeStatus::Down));
 }

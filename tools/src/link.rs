@@ -6,7 +6,7 @@ use base64::Engine;
 use base64::prelude::BASE64_URL_SAFE_NO_PAD;
 use flate2::Compression;
 use flate2::write::DeflateEncoder;
-use shardscope::replay_study::LOCAL_PAGE;
+use shardscope_replay_study::LOCAL_PAGE;
 use shardscope_sim::Recording;
 
 /// Returns a link that opens the end of the run.

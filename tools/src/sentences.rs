@@ -1,11 +1,8 @@
-//! The checker of the page's sentences, and its use on the flight recordings of real nodes.
+//! Checks the page's sentences about the flight recordings of real nodes.
 
 use openraft_recorder::Recording;
 use shardscope_incident::Incident;
-use shardscope_sentences::FilmChecker;
-pub use shardscope_sentences::{
-    SentenceCheck, StepChecker, ToldStep, check_interruptions, check_sentences,
-};
+use shardscope_sentences::{FilmChecker, SentenceCheck};
 
 /// Compares the page's statements with the records, after each major event and every 20 ms.
 #[must_use]

@@ -5,7 +5,6 @@
 
 #[cfg(target_arch = "wasm32")]
 mod copying;
-mod deprecated;
 mod engine;
 mod interface;
 #[cfg(target_arch = "wasm32")]

@@ -180,7 +180,10 @@ export class Film {
       ({ node, timeNs }) => node !== null && overlaps(timeNs, timeNs),
     );
     return {
-      history: { fromNs, toNs, messages, events: events.slice(-MESSAGE_EVENTS_MAX) },
+      fromNs,
+      toNs,
+      messages,
+      events: events.slice(-MESSAGE_EVENTS_MAX),
       folded: all.length - listed.length,
       completeFromNs: listed.at(-MESSAGES_MAX - 1)?.sentNs ?? 0,
       activities: this.activities

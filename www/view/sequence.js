@@ -117,7 +117,7 @@ export class SequenceDiagram {
   }
 
   /** @param {MessageDiagram} diagram */
-  #drawNotes({ history: { fromNs, messages }, folded, completeFromNs }) {
+  #drawNotes({ fromNs, messages, folded, completeFromNs }) {
     const isComplete = completeFromNs <= fromNs;
     if (isComplete && messages.length + folded === 0)
       return html`<p class="soft">Nothing was sent.</p>`;
@@ -166,7 +166,7 @@ export class SequenceDiagram {
   }
 
   /** @param {MessageDiagram} diagram */
-  #drawDiagram({ history: { fromNs, toNs, messages, events }, activities, completeFromNs }) {
+  #drawDiagram({ fromNs, toNs, messages, events, activities, completeFromNs }) {
     const { size, nodes, causes } = this;
     const right = size.width - RIGHT;
     const step = (size.height - ABOVE - BELOW) / Math.max(1, nodes.length - 1);

@@ -1,7 +1,7 @@
 //! Checks that imports run one way, between crates and inside each.
 //!
 //! The compiler rejects cycles between crates, not inside one. Modules in a cycle can only be understood together.
-//! The check searches the sources for `crate::…` and leaves out tests and deprecated names.
+//! The check searches the sources for `crate::…` and leaves out tests.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -93,11 +93,6 @@ fn imports(sources: &Path) -> Result<Imports> {
         let path = entry?.path();
         let module = path.file_stem().unwrap_or_default().to_string_lossy().into_owned();
         if module == "lib" || !path.is_dir() && path.extension().is_none_or(|e| e != "rs") {
-            continue;
-        }
-        // A module re-exports its old names from `deprecated`, which defines them by the new ones. That is a
-        // cycle, but no code of the crate uses these names.
-        if module == "deprecated" {
             continue;
         }
         read(&path, &module, &mut imports)?;
@@ -217,18 +212,6 @@ mod tests {
         }
         let imports = imports(folder.path()).expect("the files are there");
         assert_eq!(cycle(imports), ["node", "raft"].map(Into::into).into());
-    }
-
-    #[test]
-    fn deprecated_names_make_no_cycle() {
-        let folder = tempfile::tempdir().expect("a temporary folder");
-        for (name, text) in [
-            ("node.rs", "pub use crate::deprecated::node::*;"),
-            ("deprecated.rs", "use crate::node::Node;"),
-        ] {
-            fs::write(folder.path().join(name), text).expect("a file");
-        }
-        assert!(cycle(imports(folder.path()).expect("the files are there")).is_empty());
     }
 
     #[test]

@@ -24,8 +24,8 @@ pub(crate) const FOLDER: &str = "crates/shardscope";
 const ROOT_FILES: [&str; 5] =
     ["Cargo.toml", "Cargo.lock", "README.md", "LICENSE-APACHE", "LICENSE-MIT"];
 
-/// The parts of a crate that its build does not need. `core/sim` is a link.
-const LEFT_OUT: [&str; 3] = ["tests", "proptest-regressions", "sim"];
+/// The parts of a crate that its build does not need.
+const LEFT_OUT: [&str; 2] = ["tests", "proptest-regressions"];
 
 /// Writes the archive to the folder `out`.
 pub(crate) fn run(project: &Project, out: &Path) -> Result<()> {

@@ -41,8 +41,6 @@ use crate::router::{Repair, Route, Router};
 use crate::runtime::{Owner, Runtime, Time};
 use crate::trace::Trace;
 
-#[doc(hidden)]
-pub use crate::deprecated::client::*;
 
 /// Maximum duration of an operation; for a scan, of each page.
 const OPERATION_BUDGET: Duration = Duration::from_secs(30);

@@ -16,8 +16,6 @@ use derive_where::derive_where;
 use futures::channel::oneshot;
 use serde::{Deserialize, Serialize};
 
-#[doc(hidden)]
-pub use crate::deprecated::disk::*;
 
 /// Rows to write and to delete, all or nothing.
 #[derive_where(Default)]

@@ -68,8 +68,6 @@ use crate::timeouts::Timeouts;
 use crate::trace::Trace;
 use crate::traffic::Endpoint;
 
-#[doc(hidden)]
-pub use crate::deprecated::node::*;
 
 /// Maximum number of destroyed replicas that the node remembers for views. A view shows fewer at once.
 const DESTROYED_MAX: usize = 64;

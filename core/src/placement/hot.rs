@@ -11,8 +11,6 @@ use serde::{Deserialize, Serialize};
 use crate::key::{Key, KeyRange};
 use crate::message::ShardLoad;
 
-#[doc(hidden)]
-pub use crate::deprecated::hot::*;
 
 /// The default threshold for a hot shard (TiKV: `split.qps-threshold`, scaled down to a few clients).
 pub const HOT_OPERATIONS_PER_SECOND: u32 = 120;

@@ -75,7 +75,6 @@ pub use policy::Policy;
 pub use store::PlacementDisk;
 #[doc(hidden)]
 pub use {
-    crate::deprecated::placement::*,
     crate::operator::{OperatorRequest, RequestRecord, RequestRefusal, RequestResult},
     plan::LEARNER_LAG_MAX,
     quorum::voters_after,

@@ -17,9 +17,6 @@ pub use list::Plant;
 pub use planted::Planted;
 pub(crate) use planted::{is_any, is_on};
 
-#[cfg(not(feature = "plants"))]
-#[doc(hidden)]
-pub use crate::deprecated::plant::*;
 
 /// A planted bug: does something wrong if the current run has that bug, else nothing.
 ///

@@ -61,5 +61,3 @@ pub use message::{RaftMessage, RaftReply};
 #[doc(hidden)]
 pub use to_node::{NotifyNode, ToNode};
 
-#[doc(hidden)]
-pub use crate::deprecated::raft::*;

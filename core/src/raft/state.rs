@@ -17,8 +17,6 @@ use super::chunked_map::ChunkedMap;
 use super::entry::{Applied, Split, Write};
 use super::types::{Membership, ReplicaNode};
 
-#[doc(hidden)]
-pub use crate::deprecated::state::*;
 
 /// Maximum number of client sessions that a shard keeps. Beyond it, the shard evicts the session with the smallest id.
 /// It then refuses the writes of all clients with smaller ids than it remembers, because such a write may be a retry.

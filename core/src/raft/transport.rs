@@ -33,8 +33,6 @@ use crate::id::{NodeId, ReplicaAddress, ReplicaId, ShardId};
 use crate::network::{Network, Payload};
 use crate::traffic::Endpoint;
 
-#[doc(hidden)]
-pub use crate::deprecated::transport::*;
 
 /// A message type that can carry raft requests and replies. This module must not know `message`, which contains its
 /// own types.

@@ -17,12 +17,9 @@ use shardscope_core::network::Envelope;
 mod browser_clients;
 #[cfg(target_arch = "wasm32")]
 mod clock;
-mod deprecated;
 #[cfg(target_arch = "wasm32")]
 mod socket;
 
-#[doc(hidden)]
-pub use deprecated::*;
 
 /// Connects to the WebSocket at `address` and runs the clients that it configures, until the connection ends.
 ///

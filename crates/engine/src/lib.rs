@@ -9,7 +9,6 @@
 pub mod calls;
 pub mod cluster;
 pub mod command;
-mod deprecated;
 pub mod difference;
 pub mod error;
 pub mod export;

@@ -24,7 +24,6 @@
 
 mod clients;
 pub mod cluster;
-mod deprecated;
 mod history_checker;
 pub mod page;
 mod page_clients;
@@ -32,5 +31,3 @@ mod phases;
 mod startup;
 mod state;
 
-#[doc(hidden)]
-pub use deprecated::*;

@@ -19,13 +19,9 @@
 #![forbid(unsafe_code)]
 
 pub mod checker;
-#[doc(hidden)]
-pub mod deprecated;
 pub mod network;
 pub mod probe;
 pub mod runtime;
 pub mod wire;
 
-#[doc(hidden)]
-pub use deprecated::insertion_sort;
 pub use shardscope_types::{event, id, key, operation, status, time_text, trace, traffic};

@@ -14,8 +14,6 @@ use crate::key::{Key, KeyRange, Member};
 use crate::runtime::{Owner, Time};
 use crate::trace::Trace;
 
-#[doc(hidden)]
-pub use crate::deprecated::probe::*;
 
 /// A handle that collects the facts of one run; cheap to clone. The default is off.
 #[derive(Clone, Default)]

@@ -12,8 +12,6 @@ use crate::frame::supplement::Records;
 use crate::frame::{Frame, FrameError};
 use crate::wire::{CloseReason, Connection};
 
-#[doc(hidden)]
-pub use crate::deprecated::admin::*;
 
 /// Why a request to placement failed.
 #[derive(Debug, Error)]

@@ -22,8 +22,6 @@ use crate::admin::{self, AdminRequest, AdminResponse, RequestError};
 use crate::host::Host;
 use crate::node::MESSAGE_DELAY_MAX;
 
-#[doc(hidden)]
-pub use crate::deprecated::client::*;
 
 /// The first session with a client id of its own.
 ///

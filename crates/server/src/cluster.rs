@@ -21,8 +21,6 @@ use crate::placement::PlacementConfig;
 use crate::processes::Processes;
 use crate::store::Store;
 
-#[doc(hidden)]
-pub use crate::deprecated::cluster::*;
 
 /// The number of replicas of the first shard.
 const VOTERS: u16 = 3;

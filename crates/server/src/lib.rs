@@ -40,7 +40,6 @@ pub mod client;
 pub mod cluster;
 pub mod command_line;
 pub mod create;
-mod deprecated;
 mod flight;
 #[cfg(test)]
 mod formats;
@@ -61,5 +60,3 @@ pub mod store;
 pub mod watch;
 pub mod wire;
 
-#[doc(hidden)]
-pub use deprecated::root::*;

@@ -32,8 +32,6 @@ use crate::watch::ProcessStatus;
 use crate::wire::{Services, WatchSource};
 use crate::{flight, metrics};
 
-#[doc(hidden)]
-pub use crate::deprecated::node::*;
 
 /// Maximum expected delay of a small message between two nodes, on a busy machine with a slow disk. The layer derives
 /// its timeouts from it.

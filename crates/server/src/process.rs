@@ -28,9 +28,6 @@ pub enum ServeError {
     /// OpenRaft rejects its settings.
     #[error("OpenRaft rejects its settings: {0}")]
     Raft(String),
-    /// No longer returned: placement can start with an empty folder.
-    #[error("{0} contains no data of a cluster")]
-    NoCluster(String),
     /// Most other processes belong to another cluster.
     #[error(
         "this folder has the data of {0}, but the other processes belong to {1}: start with the right folder, or with an empty one"

@@ -49,8 +49,6 @@ use medium::FileMedium;
 use rows::LargeKeys;
 pub(crate) use unchanged::ReadError;
 
-#[doc(hidden)]
-pub use crate::deprecated::store::*;
 
 /// The owner, the format and the cluster of the file.
 const METADATA: TableDefinition<'_, &str, &str> = TableDefinition::new("about");

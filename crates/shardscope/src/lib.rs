@@ -4,7 +4,6 @@
 //! page           the files of the page, which are part of the program
 //! serve          serves them on this machine
 //! replay         runs a recording or a script
-//! replay_study   replays it with many seeds, and compares the outcomes
 //! incident       shows what several nodes have recorded
 //! flight_files   finds their recordings
 //! outputs        keeps outputs from replacing inputs
@@ -23,5 +22,3 @@ pub mod page;
 mod progress;
 pub mod replay;
 pub mod serve;
-
-pub use shardscope_replay_study as replay_study;

@@ -390,8 +390,6 @@ mod system;
 mod tcp;
 mod world;
 
-#[cfg(feature = "alpha-37")]
-pub use adapter::version::SimulatedConfig;
 pub use adapter::version::{SimulatedRaft, SimulatedTypes};
 pub use failure::Failure;
 pub use fault::{Fault, StoreCall, TimedFault};

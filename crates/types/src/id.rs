@@ -6,8 +6,6 @@ use std::hash::{Hash, Hasher};
 
 use serde::{Deserialize, Serialize};
 
-#[doc(hidden)]
-pub use crate::deprecated::id::*;
 
 macro_rules! id {
     ($(#[$doc:meta])* $name:ident($inner:ty) $(, $prefix:literal)?) => {

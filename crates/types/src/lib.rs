@@ -4,8 +4,6 @@
 
 #![forbid(unsafe_code)]
 
-#[doc(hidden)]
-pub mod deprecated;
 pub mod event;
 pub mod id;
 pub mod key;

@@ -15,8 +15,6 @@ use xxhash_rust::xxh3::xxh3_64_with_seed;
 use crate::event::{Event, EventKind};
 use crate::time::Time;
 
-#[doc(hidden)]
-pub use crate::deprecated::trace::*;
 
 /// Number of events kept in memory: the last few seconds of virtual time, in about 2 MB.
 pub const EVENTS_KEPT: usize = 16_384;

@@ -6,8 +6,6 @@ use serde::{Deserialize, Serialize};
 
 use crate::id::{ClientId, NodeId, ShardId};
 
-#[doc(hidden)]
-pub use crate::deprecated::traffic::*;
 
 /// The sender or receiver of a message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]

@@ -30,10 +30,6 @@ pub struct Commentary {
     pub owes_answer: bool,
     /// The newest split entry that a leader has proposed.
     pub split_entry: Option<SplitEntry>,
-    /// Always `None`.
-    #[deprecated(note = "the phases continue from any layout")]
-    #[serde(skip)]
-    pub move_back: Option<Command>,
     /// The node that is down or paused, and without which the running phase cannot end.
     pub awaited_node: Option<u16>,
     /// The lesson that the run belongs to.
@@ -193,7 +189,6 @@ impl Narrator {
         };
         let finish =
             |line: Line| StepCaption { awaits_reader: awaits_reader(&line), ..line.finish(focus) };
-        #[allow(deprecated)]
         Commentary {
             steps: all.map(finish).collect(),
             prediction,
@@ -203,7 +198,6 @@ impl Narrator {
             is_narrated,
             owes_answer: self.owes_answer(),
             split_entry: self.changes.split_entry.clone(),
-            move_back: None,
             challenge: context.goal.as_ref().map(|goal| goal.challenge),
             upgraded: Vec::new(),
             awaited_node: context.phase.awaited_node.map(|node| node.0),

@@ -14,11 +14,12 @@ fn each_message_has_a_start_and_an_end() {
     let script = Script::parse("phase 1\nload off\nafter 100 ms cut n1 n2\nwrite 1 1\nwait 30 ms");
     let script = script.expect("the script is valid");
     script.run(&mut run, LIMIT).expect("no command is refused");
-    let view = run.message_history(30_000_000);
+    let now_ns = run.time().as_nanos();
+    let view = run.message_diagram(now_ns - 30_000_000..=now_ns);
     assert_eq!(view.to_ns - view.from_ns, 30_000_000);
-    let sent = || view.crossings.iter().filter(|c| c.sent_ns >= view.from_ns);
+    let sent = || view.messages.iter().filter(|c| c.sent_ns >= view.from_ns);
     let on_link = |from, to| sent().filter(move |c| (c.from, c.to) == (from, to));
-    assert!(on_link(1, 2).count() > 0, "{:?}", view.crossings);
+    assert!(on_link(1, 2).count() > 0, "{:?}", view.messages);
     assert!(on_link(1, 2).all(|c| c.arrived.is_none()));
     for message in on_link(1, 3).filter(|c| c.ended_ns.is_some()) {
         let took = message.ended_ns.expect("it ended") - message.sent_ns;

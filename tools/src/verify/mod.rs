@@ -65,9 +65,6 @@ struct Cli {
     /// The number of seeds to run without a planted bug
     #[arg(long, default_value_t = 200)]
     clean: u64,
-    /// Deprecated, and without effect: the page has no figure that depends on the machine
-    #[arg(long = "loaded", hide = true)]
-    _loaded: bool,
     /// Search only for these bugs. Their seeds are stored, but docs/verification.md is not written
     #[arg(long, value_delimiter = ',', value_name = "NAMES")]
     plants: Vec<Plant>,

@@ -6,5 +6,4 @@
 mod command_line;
 mod flights;
 mod hostile;
-mod old_paths;
 mod swarm;

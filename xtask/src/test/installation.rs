@@ -34,9 +34,6 @@ pub(super) fn test(&super::Context { project, .. }: &super::Context<'_>) -> Resu
 
 fn test_in(project: &Project, folder: &Path) -> Result<Tally> {
     forget_program(project)?;
-    for path in ["sim", "core/sim"] {
-        depend_on_path(project, folder, path)?;
-    }
     let address = format!("file://{}", project.root.display());
     let from_git = install(project, folder, "git", &["--git", &address, "shardscope"])?;
     let tally = four_phases(project, &from_git)?;
@@ -60,24 +57,6 @@ fn package_with_empty_cache(folder: &Path) -> Result<()> {
     }
     let package = cmd!(env::current_exe()?, "package", "--out", folder);
     process::run(&package.env("CARGO_HOME", empty), "cargo xtask package")
-}
-
-/// Rust tests that earlier versions of the page have copied name the folder `sim`, or `core/sim`, which is a link to it.
-fn depend_on_path(project: &Project, folder: &Path, path: &str) -> Result<()> {
-    let package = folder.join("copied");
-    fs::create_dir_all(package.join("src"))?;
-    fs::copy(project.root.join("Cargo.lock"), package.join("Cargo.lock"))?;
-    fs::copy(project.root.join("tests/golden/copied_test_0_1.rs"), package.join("src/lib.rs"))?;
-    let path = project.root.join(path);
-    let manifest = format!(
-        "[package]\nname = \"copied\"\nedition = \"2024\"\n[dev-dependencies]\nshardscope-sim = {{ path = {path:?} }}\n"
-    );
-    fs::write(package.join("Cargo.toml"), manifest)?;
-    let command = cmd!("cargo", "check", "--tests").dir(package);
-    process::run(
-        &command.env("CARGO_TARGET_DIR", project.target.join("installation")),
-        "cargo check",
-    )
 }
 
 /// Removes what earlier tests have built of our own crates. To cargo, those of the checkout, of the package and of other commits are the same,

@@ -22,11 +22,7 @@ const OF_THE_PAGE: [&str; 8] = [
 ];
 
 /// These have no native tests, or a build of their own.
-const NEVER: [&str; 4] =
-    ["openraft-simulator", "shardscope-web", "workspace-features", "xtask-page"];
-
-/// Without its default feature, `shardscope-tests` does not need the tools, and so neither the server nor the recorder.
-const NO_DEFAULTS: &str = "--no-default-features";
+const NEVER: [&str; 3] = ["openraft-simulator", "shardscope-web", "xtask-page"];
 
 /// Planted bugs do nothing unless a run names one. The page's engine has none, and its runs are compared with those of this
 /// build.
@@ -40,7 +36,7 @@ pub(super) fn workspace() -> Vec<&'static str> {
 /// The packages that `cargo xtask test` tests.
 pub(super) fn page() -> Vec<&'static str> {
     let packages = OF_THE_PAGE.into_iter().chain(["test-features"]);
-    packages.flat_map(|name| ["--package", name]).chain([NO_DEFAULTS, PLANTS]).collect()
+    packages.flat_map(|name| ["--package", name]).chain([PLANTS]).collect()
 }
 
 /// All other packages: the server, the recorder, the analysis of incidents, and the tools.
@@ -56,7 +52,7 @@ pub(super) fn with_web() -> Vec<&'static str> {
 
 fn all_except(names: &[&'static str]) -> Vec<&'static str> {
     let excluded = names.iter().flat_map(|name| ["--exclude", name]);
-    ["--workspace", NO_DEFAULTS].into_iter().chain(excluded).collect()
+    ["--workspace"].into_iter().chain(excluded).collect()
 }
 
 /// Fails if the page's tests need a package of the other part, or if a part would build a crate that the whole build does not
@@ -71,7 +67,7 @@ pub(crate) fn check(project: &Project) -> Result<()> {
         );
     }
     let tested: Vec<_> = OF_THE_PAGE.into_iter().flat_map(|name| ["--package", name]).collect();
-    let needed = crates(project, &[&tested[..], &[NO_DEFAULTS]].concat())?;
+    let needed = crates(project, &tested)?;
     for name in ["openraft-recorder", "shardscope-server", "xtask"] {
         let is_needed = needed.iter().any(|line| line.split(' ').next() == Some(name));
         ensure!(!is_needed, "`cargo xtask test` would build {name}: move that test to tools/tests");

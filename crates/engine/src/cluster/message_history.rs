@@ -9,7 +9,7 @@ use super::RunLog;
 use crate::event::{Event, EventKind};
 use crate::history::Activities;
 use crate::traffic::{Endpoint, MessageKind};
-use crate::view::{EventView, MessageDiagram, MessageHistoryView, SentMessageView};
+use crate::view::{EventView, MessageDiagram, SentMessageView};
 
 /// Maximum number of messages and events in one diagram. The latest ones are kept.
 const MESSAGES_MAX: usize = 600;
@@ -73,16 +73,6 @@ impl SentMessages {
 }
 
 impl RunLog {
-    /// The messages that were in flight between nodes during the last `span_ns` nanoseconds, as far
-    /// as the trace keeps their events.
-    #[must_use]
-    pub fn message_history(&self, span_ns: u64) -> MessageHistoryView {
-        let to_ns = self.time().as_nanos();
-        let mut history = self.messages_in(&(to_ns.saturating_sub(span_ns)..=to_ns));
-        history.crossings.drain(..history.crossings.len().saturating_sub(MESSAGES_MAX));
-        history
-    }
-
     /// The messages of a period, in nanoseconds. If there are many, only the rare kinds are listed.
     /// `www/engine/film.js` does the same with a film.
     #[must_use]
@@ -91,8 +81,10 @@ impl RunLog {
         period: &RangeInclusive<u64>,
         activities: &Activities,
     ) -> MessageDiagram {
-        let mut history = self.messages_in(period);
-        let messages = &mut history.crossings;
+        let mut sent = SentMessages::default();
+        self.trace.for_each_since(0, |event| _ = sent.note(event));
+        let mut messages = sent.list;
+        messages.retain(|message| overlaps(period, message.sent_ns, message.ended_ns));
         let all = messages.len();
         if all > UNFOLDED_MAX {
             messages.retain(|message| {
@@ -109,24 +101,13 @@ impl RunLog {
             dropped.map(|last| last.sent_ns).or(oldest.map(|e| e.time.as_nanos())).unwrap_or(0);
         let activities =
             activities.iter().filter(|one| overlaps(period, one.from_ns, one.to_ns)).collect();
-        MessageDiagram { history, folded, complete_from_ns, activities }
-    }
-
-    fn messages_in(&self, period: &RangeInclusive<u64>) -> MessageHistoryView {
-        let mut sent = SentMessages::default();
-        self.trace.for_each_since(0, |event| _ = sent.note(event));
-        sent.list.retain(|message| overlaps(period, message.sent_ns, message.ended_ns));
         let mut events = self.trace.major_since(0, usize::MAX);
         events
             .retain(|event| event.kind.node().is_some() && period.contains(&event.time.as_nanos()));
         let events =
             events[events.len().saturating_sub(EVENTS_MAX)..].iter().map(EventView::from).collect();
-        MessageHistoryView {
-            from_ns: *period.start(),
-            to_ns: *period.end(),
-            crossings: sent.list,
-            events,
-        }
+        let (from_ns, to_ns) = (*period.start(), *period.end());
+        MessageDiagram { from_ns, to_ns, messages, events, folded, complete_from_ns, activities }
     }
 }
 

@@ -1,14 +1,12 @@
 //! Sentences about a cluster, simulated or real: its headline, and what is stuck and why.
 
 mod circumstances;
-mod deprecated;
 mod explanations;
 mod headline;
 mod obstacle;
 mod own_captions;
 mod wording;
 
-pub use deprecated::*;
 pub use explanations::explanations;
 pub(crate) use headline::joined;
 pub use headline::{Story, current_state, leaders, newest_caption, set_headline};

@@ -8,7 +8,6 @@
 //! Programs outside this repository use the Rust names, so those stay. Where `rename` gives a field
 //! another name, the page uses the clearer one.
 
-mod deprecated;
 mod group;
 mod incident;
 mod interruption;
@@ -20,7 +19,6 @@ mod statement;
 
 use serde::{Deserialize, Serialize};
 
-pub use deprecated::*;
 pub use group::*;
 pub use incident::{DiskFault, Fault, IncidentView};
 pub use interruption::{Interruption, InterruptionKind, OUTAGE_MIN_NS, Slowdown};

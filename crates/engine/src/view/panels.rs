@@ -91,29 +91,19 @@ pub struct CauseView {
     pub text: String,
 }
 
-/// The messages and events of all nodes in a period.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(feature = "types", derive(ts_rs::TS), ts(rename = "MessageHistory"))]
-#[serde(rename_all = "camelCase")]
-pub struct MessageHistoryView {
-    /// Start of the period.
-    pub from_ns: u64,
-    /// End of the period.
-    pub to_ns: u64,
-    /// The messages, in the order in which they were sent.
-    #[serde(rename = "messages")]
-    pub crossings: Vec<SentMessageView>,
-    /// The major events, in order.
-    pub events: Vec<EventView>,
-}
-
 /// The messages of a period of any length, as the page draws them.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[cfg_attr(feature = "types", derive(ts_rs::TS))]
 #[serde(rename_all = "camelCase")]
 pub struct MessageDiagram {
-    /// The messages and events that fit in the diagram.
-    pub history: MessageHistoryView,
+    /// Start of the period.
+    pub from_ns: u64,
+    /// End of the period.
+    pub to_ns: u64,
+    /// The messages that fit in the diagram, in the order in which they were sent.
+    pub messages: Vec<SentMessageView>,
+    /// The major events, in order.
+    pub events: Vec<EventView>,
     /// How many heartbeats, entries and confirmations of reads are left out, because there are too many.
     pub folded: usize,
     /// Before this time, other messages are missing too.

@@ -20,8 +20,6 @@ use crate::id::ShardId;
 use crate::runtime::Time;
 use crate::traffic::Endpoint;
 
-#[doc(hidden)]
-pub use crate::deprecated::network::*;
 
 /// Handles the requests to one endpoint.
 pub type RequestHandler<P> = Rc<dyn Fn(Envelope<P>)>;

@@ -29,8 +29,6 @@ use self::watch::{WatchCursor, WatchUpdate};
 use crate::pieces;
 use crate::secret::Challenge;
 
-#[doc(hidden)]
-pub use crate::deprecated::frame::*;
 
 /// The protocol version. A process also understands version 2 (`wire/version_2.rs`) and versions 4 to 10
 /// (`wire/version_4.rs`), but no others.

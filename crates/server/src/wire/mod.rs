@@ -48,8 +48,6 @@ pub(crate) use outbox::Outbox;
 use permissions::is_client;
 pub(crate) use watch_source::{WatchSource, expect_heartbeat};
 
-#[doc(hidden)]
-pub use crate::deprecated::wire::*;
 
 /// The pause before the first attempt to reconnect. It doubles with each attempt.
 const RECONNECT_DELAY_MIN: Duration = Duration::from_millis(20);

@@ -12,6 +12,7 @@ use std::time::Duration;
 use clap::Args;
 use shardscope_engine::cluster::RunOptions as _;
 use shardscope_io::{harmless, read_text};
+use shardscope_replay_study::{REPORT_SEEDS, ReplayStudy};
 use shardscope_sim::{
     Checkpoint, ComparedEvent, Difference, Event, Options, Recording, ReplayPlan, Report, Run,
     RunOutcome, RunSummary, ScriptFile, Simulation, Time, VERSION,
@@ -21,8 +22,6 @@ use self::printer::Printer;
 use self::report::{RunReport, describe_run, print_commands, print_end, print_observations};
 use crate::outputs::check_outputs;
 use crate::progress::with_progress;
-pub use crate::replay_study::REPORT_SEEDS;
-use crate::replay_study::ReplayStudy;
 
 /// The end of the help text, with `program` as the command's name.
 #[must_use]

@@ -4,8 +4,6 @@
 //! builds them with each. With the features `portable` and `single-threaded`, only those of `raft_runtime` can run.
 
 #[cfg(feature = "alpha-37")]
-mod old_paths;
-#[cfg(feature = "alpha-37")]
 mod raft_runtime;
 
 #[cfg(target_os = "linux")]

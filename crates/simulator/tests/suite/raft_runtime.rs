@@ -6,18 +6,15 @@ mod app;
 
 use std::time::Duration;
 
-use openraft_simulator::{RaftRuntime as Runtime, SimulatedConfig};
+use openraft_simulator::RaftRuntime as Runtime;
 
 use crate::{found_in, right_seeds};
 use app::in_files::{Files, counters_in_files};
 use app::in_memory::{Variant, counters};
 use app::{Add, model};
 
-fn is_simulated_everywhere<C: SimulatedConfig>() {}
-
 #[test]
 fn right_stores_pass() {
-    is_simulated_everywhere::<app::version::Types>();
     for variant in
         [Variant::Usual, Variant::AcknowledgedLater, Variant::BlockingTasks, Variant::FlushedByTask]
     {

@@ -17,8 +17,6 @@ use crate::operation::{Answer, Change, Operation, WriteAnswer};
 use crate::time::Time;
 use crate::traffic::{Endpoint, ExternalPeer, LinkFaults, MessageKind, Traffic};
 
-#[doc(hidden)]
-pub use crate::deprecated::event::*;
 
 /// Something that happened during a run.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -48,14 +48,6 @@ pub struct SceneDetails {
     pub served: Option<(u64, u64)>,
     /// Where the nodes are; empty if all are in one site.
     pub sites: Vec<Site>,
-    /// The option of this name.
-    #[deprecated(note = "use `sites`")]
-    #[serde(skip)]
-    pub far_nodes: Vec<u16>,
-    /// The option of this name.
-    #[deprecated(note = "use `sites`")]
-    #[serde(skip)]
-    pub far_latency_ns: u64,
     /// The nodes that run no replica yet, because they are checking their disks.
     pub starting: Vec<u16>,
     /// The nodes that have met another history of the cluster, and serve nothing.
@@ -123,7 +115,6 @@ impl SceneDetails {
         let in_flight: Vec<u64> =
             cluster.wire.in_flight(|all| all.take(View::MESSAGES_MAX).map(|it| it.0.id).collect());
         let served = cluster.clients.iter().map(|it| it.activity().ok).sum();
-        #[allow(deprecated)]
         let mut details = Self {
             sites: sites::read(cluster, history),
             last_asked: clients.clone().map(|it| Some(it.activity().asked_node?.0)).collect(),
@@ -155,8 +146,6 @@ impl SceneDetails {
             snapshots: Vec::new(),
             unabsorbed: Vec::new(),
             sides: partition::sides(cluster, &shards),
-            far_nodes: cluster.options.far_nodes.iter().map(|node| node.0).collect(),
-            far_latency_ns: cluster.options.far_latency_ns,
         };
         if shards.len() <= SHARDS_WITH_KEYS_MAX {
             details.replicas = cells.of_replicas(cluster);

@@ -11,8 +11,6 @@ mod testing;
 mod waker_slot;
 pub mod watch;
 
-#[doc(hidden)]
-pub use crate::deprecated::channel::*;
 
 /// The other side of the channel is gone.
 #[derive(Copy, Clone, PartialEq, Eq, Debug, thiserror::Error)]

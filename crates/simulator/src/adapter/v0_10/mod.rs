@@ -108,16 +108,6 @@ impl<C: MajorityTypes<Entry: Clone, D: Clone, NodeId: Send + Sync, Node: Send + 
 {
 }
 
-/// The [`SimulatedTypes`] whose runtime is [`RaftRuntime`](crate::RaftRuntime). These can be simulated on every system.
-#[cfg(feature = "alpha-37")]
-pub trait SimulatedConfig:
-    SimulatedTypes<AsyncRuntime = crate::RaftRuntime, Node: Default>
-{
-}
-
-#[cfg(feature = "alpha-37")]
-impl<C: SimulatedTypes<AsyncRuntime = crate::RaftRuntime, Node: Default>> SimulatedConfig for C {}
-
 /// The `Raft` of a simulated node. The simulator wraps the state machine `S` to observe it, so code that takes this
 /// type must be generic over the state machine, or name it through an alias.
 ///
