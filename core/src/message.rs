@@ -15,7 +15,6 @@ use crate::raft::transport::Carrier;
 use crate::raft::{RaftMessage, RaftReply};
 use crate::traffic::MessageKind;
 
-
 /// The payload of a network message.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub enum Message {
@@ -43,13 +42,10 @@ pub enum Message {
         policy: ReadPolicy,
     },
     /// The reply to [`Self::ReadIndex`]; `None` if the replica does not lead or cannot confirm it.
-    #[serde(rename = "ReadIndexIs")]
     ReadIndexReply(Option<u64>),
     /// Placement orders a node to change a shard, or asks for its status.
-    #[serde(rename = "Admin")]
     Order(PlacementOrder),
     /// The reply to [`Self::Order`].
-    #[serde(rename = "AdminReply")]
     OrderReply(OrderReply),
     /// A node reports its replicas and the shards that it leads to placement.
     Heartbeat(Heartbeat),
@@ -57,28 +53,21 @@ pub enum Message {
     Join,
     /// The reply to [`Self::Join`]: the first replica id that can be on the node's disk. Replicas
     /// with lower ids were on a disk that is lost.
-    #[serde(rename = "Floor")]
     JoinReply(ReplicaId),
     /// The reply to a heartbeat: replicas that are no longer members of their shard and must be
     /// destroyed.
-    #[serde(rename = "Orders")]
     DestroyReplicas(Vec<(ShardId, ReplicaId)>),
     /// A client asks placement, or any node, which shard holds a key.
     Locate(Key),
     /// The reply to [`Self::Locate`]; `None` if the receiver knows no such shard.
-    #[serde(rename = "LocatedAt")]
     LocateReply(Option<ShardLocation>),
     /// A node that leads idle shards asks another node to put its replicas of them to sleep.
-    #[serde(rename = "Rest")]
     Sleep(Vec<SleepRequest>),
     /// The reply to [`Self::Sleep`]: the shards whose replicas are now asleep.
-    #[serde(rename = "Resting")]
     SleepReply(Vec<ShardId>),
     /// A node tells another node, with which it shares sleeping shards, that it is up.
-    #[serde(rename = "Greeting")]
     NodeUp {
         /// The first replica id that can be on the sender's disk.
-        #[serde(rename = "floor")]
         min_replica_id: ReplicaId,
     },
     /// Wakes a replica. A follower that has woken sends it to its leader, and a leader sends it to its followers.
@@ -221,10 +210,8 @@ pub enum Reply {
     /// it.
     NotLeader(Option<NodeId>),
     /// The node holds no replica of the shard; nothing was done.
-    #[serde(rename = "NotHere")]
     ShardNotFound,
     /// The replica cannot serve the operation yet; nothing was done.
-    #[serde(rename = "NotNow")]
     NotReady,
     /// Too many operations are queued on the node; nothing was done (TiKV: `ServerIsBusy`).
     Busy,
@@ -351,7 +338,6 @@ pub struct ShardReport {
 #[doc(hidden)]
 pub struct Heartbeat {
     /// The first replica id that can be on the node's disk; 0 until placement has told the node.
-    #[serde(rename = "floor")]
     pub min_replica_id: ReplicaId,
     /// All live and damaged replicas on the node.
     pub holds: Vec<(ShardId, ReplicaId)>,

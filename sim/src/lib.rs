@@ -122,7 +122,6 @@ pub use shardscope_engine::{
     rust_test::TestAssertions,
 };
 
-
 #[doc(hidden)]
 pub use self::{
     challenge_test::{Check, Evidence},

@@ -20,8 +20,8 @@ use crate::observer::{Narration, Observer, SceneDetails, Violation, shard_withou
 use crate::options::Options;
 use crate::scenario::{Challenge, Lesson, Phases};
 use crate::view::{
-    AvailabilityChange, CauseView, EventView, Interruption, MessageDiagram,
-    Outage, OutcomeView, View,
+    AvailabilityChange, CauseView, EventView, Interruption, MessageDiagram, Outage, OutcomeView,
+    View,
 };
 use shardscope_core::client::Client;
 use shardscope_core::event::{Event, EventKind};

@@ -21,9 +21,7 @@ enum FailureReason {
     NoReply(Duration),
     StaleEpoch,
     NotLeader(Option<NodeId>),
-    #[serde(rename = "NotHere")]
     ShardNotFound,
-    #[serde(rename = "NotNow")]
     NotReady,
     Busy,
     NotYet,

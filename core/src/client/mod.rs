@@ -41,7 +41,6 @@ use crate::router::{Repair, Route, Router};
 use crate::runtime::{Owner, Runtime, Time};
 use crate::trace::Trace;
 
-
 /// Maximum duration of an operation; for a scan, of each page.
 const OPERATION_BUDGET: Duration = Duration::from_secs(30);
 /// First and longest pause before a retry, in nanoseconds. The pause doubles each time.
@@ -194,12 +193,6 @@ impl Client {
     /// The client's id.
     pub fn id(&self) -> ClientId {
         self.0.id
-    }
-
-    /// Makes the serial numbers of the next operations greater than `last`. Call this if the client's id was used
-    /// before, because a shard treats a write with a known serial number as a retry.
-    pub fn continue_after(&self, last: u64) {
-        self.0.state.borrow_mut().serial = last;
     }
 
     /// Adds tasks to the queue. Returns false if the queue is full.

@@ -16,7 +16,6 @@ use derive_where::derive_where;
 use futures::channel::oneshot;
 use serde::{Deserialize, Serialize};
 
-
 /// Rows to write and to delete, all or nothing.
 #[derive_where(Default)]
 pub struct Batch<K, V>(Vec<RowChange<K, V>>);

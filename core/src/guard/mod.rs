@@ -67,17 +67,6 @@ impl GuardMessage {
         }
     }
 
-    /// The answer to assume from a process whose version has no guards.
-    #[must_use]
-    pub fn answer_without_guards(&self) -> Option<Self> {
-        match self {
-            Self::AskStamps => Some(Self::Stamps(Vec::new())),
-            Self::AskInventory => Some(Self::Inventory(Box::default())),
-            Self::StoreLedger(_) => Some(Self::LedgerStored),
-            _ => None,
-        }
-    }
-
     pub(crate) fn summary(&self) -> &'static str {
         match self {
             Self::AskStamps => "is my disk an old copy?",

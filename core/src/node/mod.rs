@@ -68,7 +68,6 @@ use crate::timeouts::Timeouts;
 use crate::trace::Trace;
 use crate::traffic::Endpoint;
 
-
 /// Maximum number of destroyed replicas that the node remembers for views. A view shows fewer at once.
 const DESTROYED_MAX: usize = 64;
 

@@ -11,7 +11,6 @@ use serde::{Deserialize, Serialize};
 use crate::key::{Key, KeyRange};
 use crate::message::ShardLoad;
 
-
 /// The default threshold for a hot shard (TiKV: `split.qps-threshold`, scaled down to a few clients).
 pub const HOT_OPERATIONS_PER_SECOND: u32 = 120;
 /// Number of consecutive hot reports, one every half a second, before a shard counts as hot (TiKV:

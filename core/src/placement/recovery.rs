@@ -4,7 +4,6 @@
 //! [`Ledger`]. After each start, it reads the ledger back from a majority, and changes nothing until then. If their ledger
 //! is newer than its own, it adopts their plans. Descriptors need no ledger, because the nodes have them anyway.
 
-use std::ops::Range;
 use std::time::Duration;
 
 use litemap::LiteMap;
@@ -238,17 +237,6 @@ impl Placement {
     #[doc(hidden)]
     pub fn history_on(disk: PlacementDisk) -> History {
         Store::open(disk).history()
-    }
-
-    /// Reserves ids for clients on a majority of the nodes, none of them below `first`.
-    #[doc(hidden)]
-    pub async fn reserve_client_ids(&self, first: u64, count: u64) -> Range<u64> {
-        while !self.wait_briefly(&|state| !state.is_recovering()).await {}
-        let first = first.max(self.first_free_client_id());
-        let wanted = Ledger { client_ids: first + count, ..Ledger::default() };
-        self.state().store.raise_ledger(wanted.clone());
-        while !self.wait_briefly(&|state| state.record_on_nodes(&wanted)).await {}
-        first..first + count
     }
 
     /// Makes sure that no later placement gives out the id of `shard`, or the next `replicas` replica ids. Returns false

@@ -17,7 +17,6 @@ pub use list::Plant;
 pub use planted::Planted;
 pub(crate) use planted::{is_any, is_on};
 
-
 /// A planted bug: does something wrong if the current run has that bug, else nothing.
 ///
 /// ```text

@@ -4,7 +4,6 @@ use std::sync::Arc;
 
 use openraft::{Config, SnapshotPolicy, StepDownPolicy};
 
-
 /// Maximum number of entries that wait in a replica's apply loop. Beyond it, a follower only stores further entries,
 /// and a leader accepts no writes. So this is also the maximum number of clients that can write to a shard at the same
 /// time.

@@ -60,4 +60,3 @@ pub use handle::RaftStatus;
 pub use message::{RaftMessage, RaftReply};
 #[doc(hidden)]
 pub use to_node::{NotifyNode, ToNode};
-

@@ -17,7 +17,6 @@ use super::chunked_map::ChunkedMap;
 use super::entry::{Applied, Split, Write};
 use super::types::{Membership, ReplicaNode};
 
-
 /// Maximum number of client sessions that a shard keeps. Beyond it, the shard evicts the session with the smallest id.
 /// It then refuses the writes of all clients with smaller ids than it remembers, because such a write may be a retry.
 pub const SESSIONS_MAX: usize = 1 << 16;

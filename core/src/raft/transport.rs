@@ -33,7 +33,6 @@ use crate::id::{NodeId, ReplicaAddress, ReplicaId, ShardId};
 use crate::network::{Network, Payload};
 use crate::traffic::Endpoint;
 
-
 /// A message type that can carry raft requests and replies. This module must not know `message`, which contains its
 /// own types.
 pub trait Carrier: Payload + From<RaftMessage> {

@@ -118,7 +118,6 @@ pub enum Part {
     Entry(u64),
     /// The node's own row: the smallest replica id that this disk accepts. Older replicas were lost with an
     /// older disk.
-    #[serde(rename = "Floor")]
     MinReplicaId,
     /// The node's own row: the history of this disk.
     Lineage,
@@ -147,7 +146,6 @@ pub enum Row {
     /// One log entry.
     Entry(Entry),
     /// The smallest replica id that the disk accepts.
-    #[serde(rename = "Floor")]
     MinReplicaId(ReplicaId),
     /// The history of the disk.
     Lineage(Box<Lineage>),

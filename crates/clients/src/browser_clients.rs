@@ -74,10 +74,9 @@ impl BrowserClients {
         // The shift leaves half of all ids for later calls.
         network.set_first_call_id(CallId(seed >> 1));
         let trace = Trace::observed();
-        let start = |(position, ClientConfig { id, last_serial, tasks })| {
+        let start = |(position, ClientConfig { id, tasks })| {
             let (runtime, network) = (runtime.clone(), network.clone());
             let client = Client::new(id, runtime, network, trace.clone(), load.clone(), &[]);
-            client.continue_after(last_serial);
             client.enqueue(tasks);
             client.use_half_of_keys(position);
             client.set_background_load(true);

@@ -20,7 +20,6 @@ mod clock;
 #[cfg(target_arch = "wasm32")]
 mod socket;
 
-
 /// Connects to the WebSocket at `address` and runs the clients that it configures, until the connection ends.
 ///
 /// # Errors
@@ -64,8 +63,6 @@ pub struct WorkerConfig {
 pub struct ClientConfig {
     /// Its id.
     pub id: ClientId,
-    /// The last serial that an earlier client with this id can have used.
-    pub last_serial: u64,
     /// What the client does before it creates load.
     pub tasks: Vec<ClientTask>,
 }

@@ -16,7 +16,7 @@ use shardscope_core::key::Key;
 use shardscope_core::network::Wire;
 use shardscope_core::traffic::Endpoint;
 use shardscope_server::addresses::Addresses;
-use shardscope_server::client::{allocate_session, client_id, last_serial, manual_load};
+use shardscope_server::client::{allocate_session, client_id, manual_load};
 use shardscope_server::wire::TcpWire;
 use shardscope_sim::Options;
 use tokio::sync::mpsc;
@@ -96,9 +96,9 @@ async fn configure(state: &RefCell<ClusterState>, addresses: &Addresses) -> Opti
     let mut clients = Vec::new();
     for _ in 0..defaults.clients {
         let session = allocate_session(addresses).await.ok()?;
-        let (id, last_serial) = (client_id(session), last_serial(session));
+        let id = client_id(session);
         state.borrow_mut().history_checker.add_client(id);
-        clients.push(ClientConfig { id, last_serial, tasks: Vec::new() });
+        clients.push(ClientConfig { id, tasks: Vec::new() });
     }
     if !state.borrow().all_keys_written {
         for key in keys.start.0..keys.end.0 {

@@ -30,4 +30,3 @@ mod page_clients;
 mod phases;
 mod startup;
 mod state;
-

@@ -14,7 +14,6 @@ use crate::key::{Key, KeyRange, Member};
 use crate::runtime::{Owner, Time};
 use crate::trace::Trace;
 
-
 /// A handle that collects the facts of one run; cheap to clone. The default is off.
 #[derive(Clone, Default)]
 pub struct Probe(Option<Rc<Listener>>);

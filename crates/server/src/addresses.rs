@@ -10,7 +10,6 @@ use thiserror::Error;
 
 use crate::secret::Secret;
 
-
 /// A host name or IP address, and a port: `127.0.0.1:7101`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct HostPort(String);

@@ -7,11 +7,9 @@ use thiserror::Error;
 use tokio::time::{Instant, sleep};
 
 use crate::addresses::{Addresses, HostPort};
+use crate::frame::Frame;
 pub use crate::frame::admin::{AdminError, AdminRequest, AdminResponse, ClusterStatus};
-use crate::frame::supplement::Records;
-use crate::frame::{Frame, FrameError};
 use crate::wire::{CloseReason, Connection};
-
 
 /// Why a request to placement failed.
 #[derive(Debug, Error)]
@@ -66,13 +64,6 @@ pub async fn request(
     addresses: &Addresses,
     request: AdminRequest,
 ) -> Result<AdminResponse, RequestError> {
-    Ok(request_with_records(addresses, request).await?.0)
-}
-
-pub(crate) async fn request_with_records(
-    addresses: &Addresses,
-    request: AdminRequest,
-) -> Result<(AdminResponse, Records), RequestError> {
     let placement = &addresses.placement;
     let connection = Connection::connect(placement, &addresses.secret).await;
     let mut connection = connection.map_err(|reason| {
@@ -85,14 +76,7 @@ pub(crate) async fn request_with_records(
         Err(reason) => Err(reason),
     };
     match answer {
-        Ok(Frame::AdminResponse(answer)) => {
-            let answer = answer?;
-            let records = connection.receive_records().await;
-            Ok((answer, records.map_err(|_| RequestError::NoAnswer(placement.clone()))?))
-        }
-        Err(reason @ CloseReason::InvalidFrame(FrameError::Unsupported(_))) => {
-            Err(RequestError::Refused(placement.clone(), reason))
-        }
+        Ok(Frame::AdminResponse(answer)) => Ok(answer?),
         _ => Err(RequestError::NoAnswer(placement.clone())),
     }
 }

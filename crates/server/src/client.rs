@@ -22,16 +22,8 @@ use crate::admin::{self, AdminRequest, AdminResponse, RequestError};
 use crate::host::Host;
 use crate::node::MESSAGE_DELAY_MAX;
 
-
-/// The first session with a client id of its own.
-///
-/// A cluster that is being upgraded from version 2 of the protocol allocates smaller numbers, because its old nodes
-/// cannot read ids above 16 bits. Those sessions share 65,535 ids. A shard remembers the last serial of each id, so a
-/// later session continues with greater serials.
+/// The first session number. Data of format 1 can contain the ids of smaller ones, which all have 16 bits.
 pub(crate) const FIRST_OWN_ID: u64 = 1 << 32;
-
-/// How many operations a session with a shared id can number.
-pub(crate) const SERIALS_PER_SESSION: u64 = 1 << 20;
 
 /// Sessions of clients that only read begin here.
 const FIRST_READER: u64 = 1 << 40;
@@ -82,25 +74,13 @@ pub fn connect(
 #[must_use]
 pub fn add_client(host: &Host, session: u64, load: LoadOptions) -> Client {
     let (runtime, network) = (host.runtime.clone(), host.network.clone());
-    let client = Client::new(client_id(session), runtime, network, host.trace.clone(), load, &[]);
-    client.continue_after(last_serial(session));
-    client
+    Client::new(client_id(session), runtime, network, host.trace.clone(), load, &[])
 }
 
-/// The client id of a session. No other session has it, except while a cluster is upgraded.
+/// The client id of a session. No other session has it.
 #[must_use]
 pub fn client_id(session: u64) -> ClientId {
-    let shared_ids = u64::from(u16::MAX);
-    ClientId(match session.checked_sub(FIRST_OWN_ID) {
-        Some(session) => shared_ids + 1 + session,
-        None => session % shared_ids + 1,
-    })
-}
-
-/// The last serial that an earlier session with the same client id can have used.
-#[must_use]
-pub fn last_serial(session: u64) -> u64 {
-    if session < FIRST_OWN_ID { session * SERIALS_PER_SESSION } else { 0 }
+    ClientId((1 << 16) + session - FIRST_OWN_ID)
 }
 
 /// Carries out one operation. A scan passes each pair that it finds to `on_pair`, in key order.
@@ -154,21 +134,4 @@ pub async fn allocate_session(addresses: &Addresses) -> Result<u64, RequestError
 #[must_use]
 pub fn manual_load(nodes: u16) -> LoadOptions {
     LoadOptions::manual(nodes, Timeouts::of(MESSAGE_DELAY_MAX, Duration::ZERO))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    /// Given two sessions with the same client id: the second one begins after the last serial of the first.
-    #[test]
-    fn sessions_share_an_id_only_until_the_upgrade_is_complete() {
-        let (first, second) = (5, 5 + u64::from(u16::MAX));
-        assert_eq!(client_id(first), client_id(second));
-        assert!(last_serial(first) + SERIALS_PER_SESSION <= last_serial(second));
-        for session in [FIRST_OWN_ID, FIRST_OWN_ID + u64::from(u16::MAX)] {
-            assert_eq!(client_id(session).0, (1 << 16) + session - FIRST_OWN_ID);
-            assert_eq!(last_serial(session), 0);
-        }
-    }
 }

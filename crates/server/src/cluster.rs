@@ -21,7 +21,6 @@ use crate::placement::PlacementConfig;
 use crate::processes::Processes;
 use crate::store::Store;
 
-
 /// The number of replicas of the first shard.
 const VOTERS: u16 = 3;
 

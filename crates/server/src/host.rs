@@ -18,7 +18,6 @@ use tracing::debug;
 
 use crate::wire::TcpWire;
 
-
 /// The resolution of tokio's timers. For shorter pauses the host polls instead of sleeping.
 const TIMER_RESOLUTION: Duration = Duration::from_millis(1);
 

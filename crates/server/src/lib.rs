@@ -59,4 +59,3 @@ mod stopped_folder;
 pub mod store;
 pub mod watch;
 pub mod wire;
-

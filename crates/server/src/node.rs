@@ -8,7 +8,7 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use shardscope_core::event::{Event, EventKind, Origin};
-use shardscope_core::guard::{Halt, History, HistoryOwner};
+use shardscope_core::guard::{Greeting, Halt, History, HistoryOwner};
 use shardscope_core::id::{NodeId, ReplicaId};
 use shardscope_core::node::{Node, NodeOptions};
 use shardscope_core::probe::Probe;
@@ -23,7 +23,6 @@ use tracing::{debug, error, info, warn};
 
 use crate::addresses::Addresses;
 use crate::frame::inspection::Inspection;
-use crate::frame::supplement::{Details, Greeting};
 use crate::host::{Host, RuntimeHandle, stop_signal};
 pub use crate::process::{ProcessConfig, ServeError};
 use crate::process::{admission, bind, parent_ended, scarce_bytes};
@@ -31,7 +30,6 @@ use crate::store::{DiskFailure, OpenedDisk, Store};
 use crate::watch::ProcessStatus;
 use crate::wire::{Services, WatchSource};
 use crate::{flight, metrics};
-
 
 /// Maximum expected delay of a small message between two nodes, on a busy machine with a slow disk. The layer derives
 /// its timeouts from it.
@@ -228,12 +226,9 @@ fn inspect(node: &Node, folder: &Path, known_nodes: u16) -> Inspection {
         damaged: node.damaged(),
         distrusted_by: rows::distrusted_by(node.disk()),
         frozen,
-        details: Some(Box::new(Details {
-            own: node.greeting(),
-            known_nodes,
-            scarce_bytes: scarce_bytes(folder),
-            ..Details::default()
-        })),
+        greeting: node.greeting(),
+        known_nodes,
+        scarce_bytes: scarce_bytes(folder),
         ..Inspection::default()
     }
 }

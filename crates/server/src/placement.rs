@@ -1,6 +1,5 @@
 //! The process of placement: runs the layer's placement, and answers administrative requests.
 
-mod merge_gate;
 mod requests;
 mod sessions;
 
@@ -16,14 +15,12 @@ use tokio::sync::mpsc;
 use tokio::task::spawn_local;
 use tracing::{info, warn};
 
-use self::merge_gate::MergeGate;
 use self::requests::{AdminHandler, NODES_WAIT};
 pub(crate) use self::sessions::SESSIONS;
 use self::sessions::Sessions;
 use crate::addresses::Addresses;
 use crate::frame::MOVABLE_KEYS_MAX;
 use crate::frame::inspection::Inspection;
-use crate::frame::supplement::Details;
 use crate::host::Host;
 use crate::metrics;
 use crate::node::run_until_stopped;
@@ -171,9 +168,8 @@ pub async fn run(
     });
     placement.set_policy(config.policy());
     placement.set_shard_keys_max(Some(config.shard_keys_max).filter(|keys| *keys > 0));
-    let merge_gate = MergeGate::load(&store, host.wire.clone(), addresses.node_count()).await?;
     let merge_after = config.auto_merge.then(|| Duration::from_secs(config.merge_after.into()));
-    spawn_local(Rc::clone(&merge_gate).watch(store.clone(), placement.clone(), merge_after));
+    placement.set_auto_merge(merge_after);
     let observed = placement.clone();
     let watch = WatchSource::new(host.trace.clone(), move || status(&observed))?;
     metrics::start(process, &host.wire, &watch).await?;
@@ -185,11 +181,9 @@ pub async fn run(
     let handler = Rc::new(AdminHandler {
         placement: placement.clone(),
         disk,
-        wire: host.wire.clone(),
         handle: host.handle.clone(),
         node_count: addresses.node_count(),
         sessions: Sessions::new(host.runtime.rng("sessions", &[])),
-        merge_gate,
     });
     spawn_local(Rc::clone(&handler).run(requests));
     host.wire.connect(addresses);
@@ -201,7 +195,7 @@ pub async fn run(
     spawn_local(log_waiting(placement.clone()));
     tokio::select! {
         result = run_until_stopped(&host, &failure, &store, async {}) => result,
-        Err(error) = handler.sessions.refill(&store, &placement, (&host.handle, &host.wire), !has_rows) => Err(error.into()),
+        Err(error) = handler.sessions.refill(&store, &placement, &host.handle, !has_rows) => Err(error.into()),
     }
 }
 
@@ -210,12 +204,10 @@ fn inspect(placement: &Placement, folder: &Path, known_nodes: u16) -> Inspection
     let wanted = |shard| Some((shard, placement.target(shard)?.voters.len()));
     Inspection {
         obstacle: placement.awaited_nodes().map(|waiting| format!("placement is {waiting}")),
-        details: Some(Box::new(Details {
-            own: placement.greeting(),
-            known_nodes,
-            scarce_bytes: scarce_bytes(folder),
-            wanted_voters: shards.filter_map(wanted).collect(),
-        })),
+        greeting: placement.greeting(),
+        known_nodes,
+        scarce_bytes: scarce_bytes(folder),
+        wanted_voters: shards.filter_map(wanted).collect(),
         ..Inspection::default()
     }
 }

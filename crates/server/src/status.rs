@@ -11,21 +11,19 @@ use futures::future::join_all;
 use shardscope_core::id::{NodeId, ShardId};
 use shardscope_core::key::{Descriptor, KeyRange};
 use shardscope_core::node::status::shards as newest_shards;
-use shardscope_core::placement::{DrainProgress, NodeState};
+use shardscope_core::placement::{DrainProgress, NodeState, RequestRecord};
 use shardscope_core::traffic::Endpoint;
 use tokio::time::{sleep, timeout};
 
 use crate::addresses::{Addresses, HostPort};
 use crate::admin::{self, AdminRequest, AdminResponse, ClusterStatus, RequestError};
 use crate::create::ALL_KEYS;
+use crate::frame::Frame;
 use crate::frame::identity::Identity;
 use crate::frame::inspection::Inspection;
-use crate::frame::supplement::Records;
-use crate::frame::watch::{ProcessStatus, WatchCursor, WatchUpdate};
-use crate::frame::{Frame, FrameError};
 use crate::secret::Secret;
 use crate::wire::{CloseReason, Connection};
-use processes::AllDetails;
+use processes::Inspections;
 pub(crate) use shard::ShardHealth;
 
 /// A process that takes longer to answer counts as not responding.
@@ -38,11 +36,11 @@ pub(crate) struct Health {
     pub(crate) shards: Vec<ShardHealth>,
     pub(crate) keys_without_shard: Vec<KeyRange>,
     pub(crate) not_responding: Vec<NodeId>,
-    /// Placement's view of the nodes; empty if it does not answer or is older.
+    /// Placement's view of the nodes; empty if it does not answer.
     pub(crate) states: Vec<(NodeId, NodeState)>,
     pub(crate) drains: Vec<DrainProgress>,
     /// The open commands and the recent results.
-    pub(crate) commands: Records,
+    pub(crate) commands: Vec<RequestRecord>,
     /// What placement is doing or waiting for; empty if it is idle.
     pub(crate) note: String,
     /// Everything that is wrong, as sentences. A spare node that does not respond is no problem.
@@ -54,8 +52,7 @@ pub(crate) struct Health {
 /// What a node has answered.
 enum Answer {
     Report(Inspection),
-    /// Its version can only say that it runs.
-    Alive,
+    /// It belongs to another cluster.
     Stranger,
 }
 
@@ -91,13 +88,9 @@ impl Health {
                 timeout(ANSWER_WITHIN, inspect(address, &addresses.secret)).await.ok()?.ok()?,
             ))
         };
-        let (status, mut commands) =
-            (admin::request_with_records(addresses, AdminRequest::Status), Records::new());
+        let status = admin::request(addresses, AdminRequest::Status);
         let listing = match timeout(ANSWER_WITHIN, status).await {
-            Ok(Ok((AdminResponse::Status(status), records))) => {
-                commands = records;
-                Ok(status)
-            }
+            Ok(Ok(AdminResponse::Status(status))) => Ok(status),
             Ok(Err(error @ RequestError::Refused(..))) => return Err(error.into()),
             Ok(Err(error)) => Err(error),
             _ => Err(RequestError::Unreachable(
@@ -105,12 +98,12 @@ impl Health {
                 std::io::Error::from(std::io::ErrorKind::TimedOut).into(),
             )),
         };
-        let all: BTreeMap<_, _> =
-            join_all(addresses.all().map(ask)).await.into_iter().flatten().collect();
-        for (expected, inspection) in &all {
-            if let Some(found) =
-                inspection.as_ref().and_then(|it| it.process).filter(|it| it != expected)
-            {
+        let mut all = Inspections::new();
+        for (expected, (found, inspection)) in
+            join_all(addresses.all().map(ask)).await.into_iter().flatten()
+        {
+            all.insert(expected, inspection);
+            if found != expected {
                 return Err(format!(
                     "{found} answers at the address of {expected}: check the order of --peers"
                 )
@@ -122,7 +115,6 @@ impl Health {
             Err(error) if all.is_empty() => return Err(error.into()),
             listing => Self::of(listing.ok(), all, addresses.node_count()),
         };
-        health.commands = commands;
         if has_placement {
             health.add_nodes(addresses).await;
         }
@@ -145,62 +137,45 @@ impl Health {
         }
     }
 
-    fn of(
-        listing: Option<ClusterStatus>,
-        all: BTreeMap<Endpoint, Option<Inspection>>,
-        nodes: u16,
-    ) -> Self {
-        let claimed =
-            || all.values().flatten().map(|it| it.identity).filter(|it| *it != Identity::Empty);
+    fn of(listing: Option<ClusterStatus>, mut all: Inspections, nodes: u16) -> Self {
+        let claimed = || all.values().map(|it| it.identity).filter(|it| *it != Identity::Empty);
         // In a tie, the last one wins, which is placement.
         let identity = claimed()
             .max_by_key(|one| claimed().filter(|other| other == one).count())
             .unwrap_or_default();
-        let placement = all.get(&Endpoint::Placement).and_then(Option::as_ref);
+        let placement = all.get(&Endpoint::Placement);
         let is_placement_ready = placement.is_none_or(|it| it.obstacle.is_none());
-        let (mut answers, mut details, mut problems) =
-            (Answers::new(), AllDetails::new(), Vec::new());
-        for (process, inspection) in all {
-            let answer = match inspection {
-                Some(it) if it.identity.conflicts_with(identity) => {
-                    problems.push(format!(
-                        "{process} has the data of {}, but this is {identity}",
-                        it.identity
-                    ));
-                    Answer::Stranger
-                }
-                Some(mut it) => {
-                    problems.extend(it.obstacle.clone());
-                    details.extend(it.details.take().map(|details| (process, details)));
-                    Answer::Report(it)
-                }
-                None => Answer::Alive,
-            };
-            if let Endpoint::Node(node) = process {
+        let (mut answers, mut problems) = (Answers::new(), Vec::new());
+        all.retain(|process, it| {
+            let is_member = !it.identity.conflicts_with(identity);
+            problems.extend(match is_member {
+                true => it.obstacle.clone(),
+                false => Some(format!(
+                    "{process} has the data of {}, but this is {identity}",
+                    it.identity
+                )),
+            });
+            if let Endpoint::Node(node) = *process {
+                let answer = if is_member { Answer::Report(it.clone()) } else { Answer::Stranger };
                 answers.insert(node, answer);
             }
-        }
-        problems.extend(processes::problems(&details));
-        let targets = details.get(&Endpoint::Placement).map(|it| &it.wanted_voters);
+            is_member
+        });
+        problems.extend(processes::problems(&all));
+        let targets = all.get(&Endpoint::Placement).map(|it| &it.wanted_voters);
         // Without its targets, only an idle placement shows that no voter is missing.
         if targets.is_none() && listing.as_ref().is_some_and(|it| !it.note.is_empty()) {
             problems.push("placement is not idle, so shards may lack voters".into());
         }
         let wanted: BTreeMap<_, _> = targets.into_iter().flatten().copied().collect();
-        let ClusterStatus { shards: listed, silent_nodes, note } = listing.unwrap_or_else(|| {
-            problems.push("placement does not respond, so no new client can write".into());
-            ClusterStatus {
-                shards: Vec::new(),
-                silent_nodes: Vec::new(),
-                note: "not responding".into(),
-            }
-        });
+        let ClusterStatus { shards: listed, silent_nodes, note, requests } = listing
+            .unwrap_or_else(|| {
+                problems.push("placement does not respond, so no new client can write".into());
+                ClusterStatus { note: "not responding".into(), ..ClusterStatus::default() }
+            });
         let applied =
             reports(&answers).flat_map(|it| &it.replicas).filter_map(|it| it.descriptor.clone());
-        let judge = |descriptor: Descriptor| {
-            let listed = listed.iter().find(|it| it.descriptor.shard == descriptor.shard);
-            ShardHealth::of(descriptor, &answers, listed.and_then(|it| it.leader))
-        };
+        let judge = |descriptor| ShardHealth::of(descriptor, &answers);
         let known = newest_shards(applied.chain(listed.iter().map(|it| it.descriptor.clone())));
         let shards: Vec<_> = known.into_iter().map(judge).collect();
         let keys_without_shard = gaps(shards.iter().map(|shard| shard.descriptor.range));
@@ -212,23 +187,23 @@ impl Health {
         let has_dead_keys =
             !keys_without_shard.is_empty() || shards.iter().any(|it| !it.has_majority);
         let is_silent = |node: &NodeId| {
-            let is_halted = details.get(&Endpoint::Node(*node)).is_some_and(|it| it.own.is_halted);
+            let is_halted = all.get(&Endpoint::Node(*node)).is_some_and(|it| it.greeting.is_halted);
             !answers.contains_key(node)
                 || is_placement_ready && !is_halted && silent_nodes.contains(node)
         };
         let not_responding = (1..=nodes).map(NodeId).filter(is_silent).collect();
-        let (states, drains, commands) = Default::default();
+        let (states, drains) = Default::default();
         Self {
             identity,
             shards,
             states,
             drains,
-            commands,
+            commands: requests,
             keys_without_shard,
             not_responding,
             note,
             problems,
-            advice: processes::advice(&details, has_dead_keys),
+            advice: processes::advice(&all, has_dead_keys),
         }
     }
 }
@@ -301,29 +276,17 @@ fn overlaps<'a>(shards: impl Iterator<Item = &'a Descriptor>) -> Vec<String> {
     found
 }
 
-/// Asks a process about itself. An older version is watched for a moment instead, and the oldest says nothing.
-async fn inspect(address: &HostPort, secret: &Secret) -> Result<Option<Inspection>, CloseReason> {
+/// Asks a process who it is, and what state it is in.
+async fn inspect(
+    address: &HostPort,
+    secret: &Secret,
+) -> Result<(Endpoint, Inspection), CloseReason> {
     let mut connection = Connection::connect(address, secret).await?;
-    for question in [Frame::Inspect, Frame::Watch(WatchCursor::default())] {
-        match connection.send(&question).await {
-            Err(CloseReason::InvalidFrame(FrameError::Unsupported(_))) => continue,
-            sent => sent?,
-        }
-        return Ok(match connection.receive().await? {
-            Frame::Inspection(inspection) => {
-                Some(Inspection { details: connection.receive_supplement().await?, ..inspection })
-            }
-            Frame::WatchUpdate(WatchUpdate { status: ProcessStatus::Node(report), .. }) => {
-                Some(Inspection {
-                    identity: Identity::Legacy,
-                    replicas: report.replicas,
-                    ..Inspection::default()
-                })
-            }
-            _ => None,
-        });
+    connection.send(&Frame::Inspect).await?;
+    match connection.receive().await? {
+        Frame::Inspection(process, inspection) => Ok((process, *inspection)),
+        _ => Err(CloseReason::UnexpectedFrame),
     }
-    Ok(None)
 }
 
 #[cfg(test)]

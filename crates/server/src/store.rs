@@ -49,7 +49,6 @@ use medium::FileMedium;
 use rows::LargeKeys;
 pub(crate) use unchanged::ReadError;
 
-
 /// The owner, the format and the cluster of the file.
 const METADATA: TableDefinition<'_, &str, &str> = TableDefinition::new("about");
 /// For each sequence, the first number that is not reserved.

@@ -8,7 +8,6 @@ pub use crate::frame::watch::{ProcessStatus, WatchCursor, WatchUpdate};
 use crate::secret::Secret;
 use crate::wire::{CloseReason, Connection, Outbox, expect_heartbeat};
 
-
 /// Watches the process at `address` and passes each update after `cursor` to `on_update`, until the connection ends.
 /// The connection also ends if the process is frozen for a few seconds.
 ///

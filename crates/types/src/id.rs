@@ -6,7 +6,6 @@ use std::hash::{Hash, Hasher};
 
 use serde::{Deserialize, Serialize};
 
-
 macro_rules! id {
     ($(#[$doc:meta])* $name:ident($inner:ty) $(, $prefix:literal)?) => {
         $(#[$doc])*

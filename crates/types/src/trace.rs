@@ -15,7 +15,6 @@ use xxhash_rust::xxh3::xxh3_64_with_seed;
 use crate::event::{Event, EventKind};
 use crate::time::Time;
 
-
 /// Number of events kept in memory: the last few seconds of virtual time, in about 2 MB.
 pub const EVENTS_KEPT: usize = 16_384;
 /// Number of major events kept in addition. They reach further back.

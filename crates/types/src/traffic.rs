@@ -6,7 +6,6 @@ use serde::{Deserialize, Serialize};
 
 use crate::id::{ClientId, NodeId, ShardId};
 
-
 /// The sender or receiver of a message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]

@@ -8,7 +8,6 @@ use super::{
     LessonView, Narrator, Outline, Part, PredictionView, Reading, SplitEntry, SwitchView, ToldStep,
 };
 use crate::cluster::Cluster;
-use crate::command::Command;
 use crate::stage::{ClientHistory, Focus, Subject};
 use crate::view::{Availability, CaptionView, Obstacle, Statement, Trouble, View};
 use shardscope_core::id::{NodeId, ShardId};

@@ -6,7 +6,6 @@ use std::collections::BTreeSet;
 use std::fmt;
 use std::io;
 use std::num::NonZeroU64;
-use std::path::Path;
 use std::time::Duration;
 
 use shardscope_core::id::NodeId;
@@ -48,42 +47,30 @@ enum Fault {
     WrongFolder,
 }
 
-/// The faults to choose from. A fault that is listed twice happens twice as often.
-struct FaultSet {
-    nodes: &'static [Fault],
-    placement: &'static [Fault],
-}
+/// The faults of a node. One that is listed twice happens twice as often.
+const NODE_FAULTS: &[Fault] = &[
+    Fault::Kill,
+    Fault::Kill,
+    Fault::Kill,
+    Fault::Freeze,
+    Fault::SlowLink,
+    Fault::Isolate,
+    Fault::SlowDisk,
+    Fault::WrongFolder,
+    Fault::WrongFolder,
+    Fault::WrongFolder,
+];
 
-const ALL_FAULTS: FaultSet = FaultSet {
-    nodes: &[
-        Fault::Kill,
-        Fault::Kill,
-        Fault::Kill,
-        Fault::Freeze,
-        Fault::SlowLink,
-        Fault::Isolate,
-        Fault::SlowDisk,
-        Fault::WrongFolder,
-        Fault::WrongFolder,
-        Fault::WrongFolder,
-    ],
-    placement: &[
-        Fault::Kill,
-        Fault::Kill,
-        Fault::Freeze,
-        Fault::RestartInARow,
-        Fault::WrongFolder,
-        Fault::WrongFolder,
-        Fault::WrongFolder,
-    ],
-};
-
-/// The faults before an upgrade. This program cannot ask older nodes to isolate themselves or to slow their disks. And
-/// clients of an older cluster share 65,535 ids, which many restarts of placement would use up.
-const OLD_FAULTS: FaultSet = FaultSet {
-    nodes: &[Fault::Kill, Fault::Freeze, Fault::SlowLink],
-    placement: &[Fault::Kill, Fault::Freeze],
-};
+/// The same for placement.
+const PLACEMENT_FAULTS: &[Fault] = &[
+    Fault::Kill,
+    Fault::Kill,
+    Fault::Freeze,
+    Fault::RestartInARow,
+    Fault::WrongFolder,
+    Fault::WrongFolder,
+    Fault::WrongFolder,
+];
 
 /// How often each fault and each change happened.
 #[derive(Default)]
@@ -95,32 +82,22 @@ pub(super) struct FaultCounts {
     slow_links: u32,
     placement_restarts: u32,
     wrong_folders: u32,
-    upgrades: u32,
     splits: u32,
     merges: u32,
     moves: u32,
     transfers: u32,
 }
 
-/// Injects faults until `end`, and rearranges shards. All processes are running when it returns. With `upgrade_to`, the
-/// cluster starts on an older program, and is upgraded to this one halfway through.
+/// Injects faults until `end`, and rearranges shards. All processes are running when it returns.
 pub(super) async fn inject_until(
     end: Instant,
     seed: u64,
-    upgrade_to: Option<&Path>,
     cluster: &mut Cluster,
 ) -> io::Result<FaultCounts> {
     let addresses = cluster.processes.addresses().clone();
     let mut injector =
         FaultInjector { cluster, rng: SwarmRng::new(seed), counts: FaultCounts::default() };
-    let inject = async {
-        if let Some(program) = upgrade_to {
-            let now = Instant::now();
-            injector.inject_until(now + (end - now) / 2, &OLD_FAULTS).await?;
-            injector.upgrade(program).await?;
-        }
-        injector.inject_until(end, &ALL_FAULTS).await
-    };
+    let inject = injector.inject_until(end);
     let rearrange = rearrange(end, SwarmRng::new(!seed), &addresses);
     let (injected, FaultCounts { splits, merges, moves, transfers, .. }) =
         tokio::join!(inject, rearrange);
@@ -139,12 +116,12 @@ struct FaultInjector<'a> {
 }
 
 impl FaultInjector<'_> {
-    async fn inject_until(&mut self, end: Instant, faults: &FaultSet) -> io::Result<()> {
+    async fn inject_until(&mut self, end: Instant) -> io::Result<()> {
         let all = all_processes();
         while Instant::now() < end {
             let process = self.rng.choose(&all);
             let faults =
-                if process == Endpoint::Placement { faults.placement } else { faults.nodes };
+                if process == Endpoint::Placement { PLACEMENT_FAULTS } else { NODE_FAULTS };
             let fault = self.rng.choose(faults);
             self.cluster.log_fault(&format!("{process}: {fault:?}"))?;
             self.inject(fault, process).await?;
@@ -206,21 +183,6 @@ impl FaultInjector<'_> {
                 counts.kills += 1;
                 self.restart(process).await?;
             }
-        }
-        Ok(())
-    }
-
-    /// Upgrades the processes one at a time.
-    async fn upgrade(&mut self, program: &Path) -> io::Result<()> {
-        self.cluster.processes.set_program(program.into());
-        let mut all = all_processes();
-        self.rng.shuffle(&mut all);
-        for process in all {
-            self.pause(5_000).await;
-            self.cluster.check_running()?;
-            self.cluster.log_fault(&format!("{process}: upgrade"))?;
-            self.restart(process).await?;
-            self.counts.upgrades += 1;
         }
         Ok(())
     }
@@ -313,11 +275,11 @@ async fn rearrange(end: Instant, mut rng: SwarmRng, addresses: &Addresses) -> Fa
 impl fmt::Display for FaultCounts {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { kills, freezes, cuts, slow_disks, slow_links, placement_restarts, .. } = self;
-        let Self { wrong_folders, upgrades, splits, merges, moves, transfers, .. } = self;
+        let Self { wrong_folders, splits, merges, moves, transfers, .. } = self;
         write!(
             f,
             "{kills} kills, {freezes} freezes, {cuts} cuts, {slow_disks} slow disks, {slow_links} slow links, \
-             {placement_restarts} restarts of placement in a row, {wrong_folders} wrong folders, {upgrades} upgrades, \
+             {placement_restarts} restarts of placement in a row, {wrong_folders} wrong folders, \
              {splits} splits, {merges} merges, {moves} moves, {transfers} transfers"
         )
     }

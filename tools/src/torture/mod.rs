@@ -31,11 +31,9 @@ use shardscope_core::key::{Key, KeyRange};
 use shardscope_core::operation::Operation;
 use shardscope_io::println_if_read as println;
 use shardscope_server::addresses::Addresses;
-use shardscope_server::client::{
-    ConnectedClient, allocate_session, client_id, connect, manual_load,
-};
+use shardscope_server::client::{ConnectedClient, allocate_session, connect, manual_load};
 use tokio::task::spawn_local;
-use tokio::time::{Instant, sleep};
+use tokio::time::Instant;
 
 use crate::real::block_on;
 use cluster::Cluster;
@@ -63,9 +61,6 @@ struct Cli {
     /// The seed for choosing faults. The timing of the processes still varies
     #[arg(long, default_value_t = 1)]
     seed: u64,
-    /// Start with this older `shardscope-server`, and upgrade one process after the other in the middle of the test
-    #[arg(long, value_name = "PROGRAM")]
-    upgrade_from: Option<PathBuf>,
     /// The first of eleven consecutive ports to use on this machine
     #[arg(long, default_value_t = 7200)]
     port: u16,
@@ -88,7 +83,7 @@ pub fn main() -> ExitCode {
 }
 
 async fn torture(cli: &Cli) -> Result<(), Box<dyn Error>> {
-    let mut cluster = Cluster::start(cli.upgrade_from.as_ref().unwrap_or(&cli.server), cli.port)?;
+    let mut cluster = Cluster::start(&cli.server, cli.port)?;
     let result = run(cli, &mut cluster).await;
     if result.is_err() {
         eprintln!(
@@ -108,8 +103,7 @@ async fn run(cli: &Cli, cluster: &mut Cluster) -> Result<(), Box<dyn Error>> {
     let short_clients =
         spawn_local(run_short_clients(addresses.clone(), Rc::clone(&history), Rc::clone(&stop)));
     let end = Instant::now() + Duration::from_secs(cli.seconds);
-    let upgrade_to = cli.upgrade_from.as_ref().map(|_| &*cli.server);
-    let faults = faults::inject_until(end, cli.seed, upgrade_to, cluster).await?;
+    let faults = faults::inject_until(end, cli.seed, cluster).await?;
     stop.set(true);
     for client in clients {
         client.await??;
@@ -140,10 +134,6 @@ async fn run_short_clients(
         }
         // Placement may be down.
         let Ok(session) = allocate_session(&addresses).await else { continue };
-        if is_id_reused(session) {
-            sleep(Duration::from_secs(1)).await;
-            continue;
-        }
         let ConnectedClient { host, client } =
             connect(&addresses, session, manual_load(NODES)).map_err(|e| e.to_string())?;
         client.enqueue([ClientTask::put_unique(Key(key))]);
@@ -155,13 +145,6 @@ async fn run_short_clients(
         written.await?;
     }
     Ok(())
-}
-
-/// Whether an earlier session may have had the same client id. Clients of a cluster that is not upgraded yet share
-/// 65,535 ids, and one that is still connected can lose writes to a newer one with its id.
-fn is_id_reused(session: u64) -> bool {
-    let id = client_id(session).0;
-    id <= u16::MAX.into() && id <= session
 }
 
 /// Runs a client until `stop` is set. Fails at the first answer that is not linearizable.

@@ -47,8 +47,8 @@ pub(crate) const DATABASES_MANIFEST: &str = "tests/databases/Cargo.toml";
 /// They share most of their build with the example.
 const DATABASES: [&str; 5] = [EXAMPLE[0], DATABASES_MANIFEST, EXAMPLE[2], EXAMPLE[3], EXAMPLE[4]];
 
-/// The commits of the servers from which a running cluster can be upgraded. They send frames of formats 2, 4, 7, 9 and 10.
-const OLD_COMMITS: [&str; 5] = ["9a94c08", "4009e41", "0b14323", "f8dd8bf", "3cb0e7ef"];
+/// The commits of the servers whose folders a test opens: the first one, and the last release.
+const OLD_COMMITS: [&str; 2] = ["9a94c08", "ff79de34"];
 /// The names of the tests that need that server contain this.
 const UPGRADE_TESTS: &str = "upgrade::";
 /// The names of the slowest tests contain one of these. They run only at night.

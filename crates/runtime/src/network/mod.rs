@@ -20,7 +20,6 @@ use crate::id::ShardId;
 use crate::runtime::Time;
 use crate::traffic::Endpoint;
 
-
 /// Handles the requests to one endpoint.
 pub type RequestHandler<P> = Rc<dyn Fn(Envelope<P>)>;
 

@@ -137,7 +137,7 @@ pub(super) async fn run(
     Wait { wait }: Wait,
 ) -> Result<(), Box<dyn Error>> {
     let before = list(addresses).await?;
-    let (response, ticket) = Ticket::submit(addresses, request.clone()).await?;
+    let (ticket, child) = Ticket::submit(addresses, request.clone()).await?;
     if let Some((shard, from, to)) =
         voter_counts(&request, &before).filter(|(_, from, to)| to < from)
     {
@@ -149,11 +149,11 @@ pub(super) async fn run(
             "warning: the keys of {shard} go from {from} voters to {to}, and become unavailable without {survived}"
         );
     }
-    match (wait, &request, response) {
+    match (wait, &request, child) {
         (Some(seconds), ..) => {
             println!("{}", wait_for(addresses, &request, ticket, &before, seconds).await?);
         }
-        (_, _, AdminResponse::Started { child: Some(child) }) => {
+        (_, _, Some(child)) => {
             println!("started to split off {child}: run `status` to see the result");
         }
         (_, AdminRequest::Merge { shard, with }, _) => {
@@ -218,8 +218,8 @@ async fn wait_for(
     loop {
         let state = match ticket.look(addresses).await {
             Ok((status, result)) => {
-                let visible = result_of(request, &status);
-                if ticket.is_done(result.as_ref(), visible.is_some() && status.note.is_empty())? {
+                if Ticket::is_done(result.as_ref())? {
+                    let visible = result_of(request, &status);
                     let left =
                         Duration::from_secs(seconds.into()).saturating_sub(started.elapsed());
                     _ = timeout(left.min(SETTLED_WITHIN), settle(addresses, request, shard)).await;
@@ -250,7 +250,7 @@ async fn wait_for(
 async fn settle(addresses: &Addresses, request: &AdminRequest, shard: ShardId) {
     // Until then, placement would refuse the next split or merge.
     while !matches!(request, AdminRequest::Transfer { .. })
-        && let Ok(AdminResponse::Progress { is_changing: true, .. }) =
+        && let Ok(AdminResponse::Progress { is_changing: true }) =
             admin::request(addresses, AdminRequest::Progress { shard }).await
     {
         sleep(POLL_INTERVAL).await;

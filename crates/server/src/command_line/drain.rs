@@ -20,7 +20,7 @@ pub(super) async fn drain(
     node: NodeId,
     wait: Option<u32>,
 ) -> Result<(), Box<dyn Error>> {
-    let (_, ticket) = Ticket::submit(addresses, AdminRequest::Drain { node }).await?;
+    let (ticket, _) = Ticket::submit(addresses, AdminRequest::Drain { node }).await?;
     let Some(seconds) = wait else {
         println!("started to drain {node}: run `status` to see the progress");
         return Ok(());
@@ -34,7 +34,7 @@ pub(super) async fn drain(
             _ => None,
         };
         if let Ok((_, result)) = ticket.look(addresses).await
-            && ticket.is_done(result.as_ref(), progress.is_some_and(|it| it.is_complete))?
+            && Ticket::is_done(result.as_ref())?
         {
             println!("{node} is drained, and can be switched off");
             return Ok(());

@@ -1,23 +1,25 @@
 //! Asks placement what has become of a request.
 
+use shardscope_core::id::ShardId;
 use shardscope_core::placement::RequestResult;
 
 use crate::addresses::Addresses;
-use crate::admin::{
-    AdminRequest, AdminResponse, ClusterStatus, RequestError, request_with_records,
-};
+use crate::admin::{self, AdminRequest, AdminResponse, ClusterStatus, RequestError};
 
-/// Names an accepted request. An older placement gives out none.
+/// Identifies an accepted request.
 #[derive(Clone, Copy)]
-pub(super) struct Ticket(Option<u64>);
+pub(super) struct Ticket(u64);
 
 impl Ticket {
+    /// Starts a change. Also returns the shard that a split creates.
     pub(super) async fn submit(
         addresses: &Addresses,
         request: AdminRequest,
-    ) -> Result<(AdminResponse, Self), RequestError> {
-        let (response, records) = request_with_records(addresses, request).await?;
-        Ok((response, Self(records.first().map(|it| it.ticket))))
+    ) -> Result<(Self, Option<ShardId>), RequestError> {
+        match admin::request(addresses, request).await? {
+            AdminResponse::Started { ticket, child } => Ok((Self(ticket), child)),
+            _ => Err(RequestError::NoAnswer(addresses.placement.clone())),
+        }
     }
 
     /// The state of the cluster, and the result if there is one.
@@ -25,25 +27,19 @@ impl Ticket {
         self,
         addresses: &Addresses,
     ) -> Result<(ClusterStatus, Option<RequestResult>), RequestError> {
-        let (AdminResponse::Status(status), records) =
-            request_with_records(addresses, AdminRequest::Status).await?
+        let AdminResponse::Status(status) = admin::request(addresses, AdminRequest::Status).await?
         else {
             return Err(RequestError::NoAnswer(addresses.placement.clone()));
         };
-        let own = records.into_iter().find(|it| Some(it.ticket) == self.0);
-        Ok((status, own.map_or(Some(RequestResult::Unknown), |it| it.result)))
+        let own = status.requests.iter().find(|it| it.ticket == self.0);
+        let result = own.map_or(Some(RequestResult::Unknown), |it| it.result.clone());
+        Ok((status, result))
     }
 
-    /// Whether the request is done, or the sentence that says why it never will be. Without a ticket, it is done once its
-    /// effect `is_visible`.
-    pub(super) fn is_done(
-        self,
-        result: Option<&RequestResult>,
-        is_visible: bool,
-    ) -> Result<bool, String> {
+    /// Whether a request with this result is done, or the sentence that says why it never will be.
+    pub(super) fn is_done(result: Option<&RequestResult>) -> Result<bool, String> {
         let state = RequestResult::describe(result);
         match result {
-            _ if self.0.is_none() => Ok(is_visible),
             None => Ok(false),
             Some(RequestResult::Done) => Ok(true),
             Some(RequestResult::Unknown) => {

@@ -1,8 +1,8 @@
 //! Notices when a format changes without a new number.
 //!
 //! Postcard stores neither names nor types, so a process would misread what another version has sent or stored. Beside
-//! this file is a list of samples for each number of each format: one of every variant of everything that is sent, or
-//! stored in a file. Samples of an older number never change. Data of an older format must stay readable.
+//! this file is a list of samples for the current frames, and one for each format of data so far. A list has every variant
+//! of everything that is sent or stored. Older data must stay readable, so its samples never change.
 //! In the samples, each voter has a node, because OpenRaft rejects other memberships.
 
 mod samples;
@@ -15,19 +15,15 @@ use redb::{Database, TableDefinition};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use shardscope_core::disk::Disk;
-use shardscope_core::message::Message;
-use shardscope_core::network::Envelope;
 use shardscope_core::placement::PlacementDisk;
 use shardscope_core::raft::types::NodeDisk;
 use shardscope_core::runtime::Owner;
 use shardscope_core::traffic::Endpoint;
 use tokio::task::LocalSet;
 
-use crate::frame::supplement::{Details, Greeting, Records};
 use crate::frame::{Frame, VERSION};
 use crate::host::Host;
 use crate::store::{FORMAT, Store, Stored};
-use crate::wire::{version_2, version_4};
 use samples::samples;
 
 /// A sample in a list: what it is, its variants, and its bytes as hexadecimal digits.
@@ -77,8 +73,8 @@ fn compare(format: &str, number: &str, constant: &str, samples: &[Line]) {
     if let Some((known, found)) = changed {
         panic!(
             "The {format} format has changed, but its number is still {number}, so processes would misread each other's \
-             bytes. Raise {constant}, add the number to the table \"Formats\" in docs/upgrades.md, and run this test \
-             once with UPDATE_GOLDEN=1. (If you have only renamed a variant, keep its old name with `serde(rename)`.)\n\
+             bytes. Raise {constant}, note it in docs/upgrades.md or CHANGELOG.md, and run this test \
+             once with UPDATE_GOLDEN=1. (If you have only renamed a variant, rename it in the samples too.)\n\
              format {number}: {known:?}\n\
              now:      {found:?}"
         );
@@ -102,16 +98,6 @@ where
     keys.chain(rows).collect()
 }
 
-fn supplements<T: Serialize + DeserializeOwned>() -> impl Iterator<Item = Line> {
-    samples::<T>().into_iter().map(|(variants, supplement)| {
-        Line::new(
-            "supplement",
-            &variants,
-            &postcard::to_stdvec(&supplement).expect("it can be encoded"),
-        )
-    })
-}
-
 #[test]
 fn frames_change_only_with_a_new_number() {
     let frames = samples::<Frame>().into_iter().map(|(variants, frame)| {
@@ -122,63 +108,8 @@ fn frames_change_only_with_a_new_number() {
         );
         Line::new("frame", &variants, &bytes)
     });
-    let frames: Vec<Line> = frames
-        .chain(supplements::<Greeting>())
-        .chain(supplements::<Details>())
-        .chain(supplements::<Records>())
-        .collect();
+    let frames: Vec<Line> = frames.collect();
     compare("wire", &VERSION.to_string(), "`VERSION` in crates/server/src/frame/mod.rs", &frames);
-}
-
-/// Given frames that a program with format 2 has encoded: this version reads them, and encodes the same bytes.
-#[test]
-fn frames_of_version_2_are_understood() {
-    for Line { what, bytes } in read("wire", "2") {
-        let frame =
-            version_2::decode(&bytes[1..]).unwrap_or_else(|error| panic!("{what}: {error}"));
-        let encoded = version_2::encode(frame).expect("it is short").expect("it has this message");
-        assert_eq!(encoded, bytes, "{what}");
-    }
-}
-
-/// Given frames that a program with format 4 to 10 has encoded: this version reads them, and sends that program the
-/// same bytes and no other kind of frame.
-#[test]
-fn frames_of_versions_4_to_10_are_understood() {
-    (4..=10).for_each(understand_frames);
-}
-
-fn understand_frames(version: u8) {
-    let mut known = read("wire", &version.to_string());
-    known.retain(|line| line.what.starts_with("frame"));
-    for Line { what, bytes } in &known {
-        let frame = Frame::from_bytes(bytes).unwrap_or_else(|error| panic!("{what}: {error}"));
-        let sent = version_4::translate(version, &frame.to_bytes().expect("it is short"));
-        assert_eq!(sent.expect("it is valid").expect("it has this message"), bytes, "{what}");
-    }
-    for (variants, frame) in samples::<Frame>() {
-        let sent = version_4::translate(version, &frame.to_bytes().expect("it is short"));
-        let sent = sent.expect("it is valid");
-        if version < version_4::RETRIES_SINCE
-            && let Frame::Message(Envelope { payload: Message::Retry(retry), .. }) = frame
-        {
-            let sent = Frame::from_bytes(&sent.expect("it becomes a plain request"));
-            assert!(
-                matches!(sent, Ok(Frame::Message(Envelope { payload: Message::Forward(same), .. })) if same == retry.request)
-            );
-            continue;
-        }
-        // A new variant also changes how the samples combine the old ones.
-        let kind = format!("frame: {}", variants.split(' ').next().unwrap_or_default());
-        let old = || {
-            known
-                .iter()
-                .filter(|line| line.what.starts_with(&kind))
-                .flat_map(|line| line.what.split(' '))
-        };
-        let is_known = variants.split(' ').all(|variant| old().any(|name| name == variant));
-        assert_eq!(sent.is_some(), is_known, "{variants}");
-    }
 }
 
 #[test]
@@ -317,7 +248,6 @@ fn the_documentation_names_the_formats() {
     for (file, number) in [
         ("crates/server/src/store.rs", FORMAT),
         ("crates/server/src/backup/file.rs", &crate::backup::file::FORMAT.to_string()),
-        ("crates/server/src/frame/mod.rs", &VERSION.to_string()),
     ] {
         let row = format!("(`{file}`) | {number} |");
         assert!(

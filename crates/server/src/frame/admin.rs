@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 use shardscope_core::id::{NodeId, ShardId};
 use shardscope_core::key::{Key, KeyRange};
 use shardscope_core::message::ShardLocation;
-use shardscope_core::placement::{DrainProgress, MergeError, NodeState};
+use shardscope_core::placement::{DrainProgress, MergeError, NodeState, RequestRecord};
 use thiserror::Error;
 
 /// A request to placement.
@@ -42,7 +42,7 @@ pub enum AdminRequest {
         /// Its neighbour.
         with: ShardId,
     },
-    /// Asks how the last requested change of a shard is going.
+    /// Asks whether a shard is still changing.
     Progress {
         /// The shard; of a merge, the left one.
         shard: ShardId,
@@ -71,6 +71,8 @@ pub enum AdminResponse {
     /// Placement has started the change. Splits, merges and moves are durable: placement continues them after a
     /// restart, although it may cancel a merge. A transfer is ordered only once.
     Started {
+        /// Identifies the request in [`ClusterStatus::requests`].
+        ticket: u64,
         /// The shard that a split creates.
         child: Option<ShardId>,
     },
@@ -78,8 +80,6 @@ pub enum AdminResponse {
     Progress {
         /// Whether placement is splitting, merging or moving the shard, or transferring its leadership.
         is_changing: bool,
-        /// Why the last request was not carried out.
-        failure: Option<String>,
     },
     /// Answers [`AdminRequest::Nodes`].
     Nodes {
@@ -91,7 +91,7 @@ pub enum AdminResponse {
 }
 
 /// The state of the cluster, as placement knows it.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Default, Serialize, Deserialize)]
 pub struct ClusterStatus {
     /// All shards with their leaders, in key order.
     pub shards: Vec<ShardLocation>,
@@ -99,6 +99,8 @@ pub struct ClusterStatus {
     pub silent_nodes: Vec<NodeId>,
     /// What placement is doing or waiting for; empty if it is idle.
     pub note: String,
+    /// The open requests and the recent results.
+    pub requests: Vec<RequestRecord>,
 }
 
 /// Why placement rejects a request. Nothing has changed.
@@ -153,11 +155,6 @@ pub enum AdminError {
     /// The shards cannot be merged now.
     #[error(transparent)]
     Merge(#[from] MergeError),
-    /// The node may run a version without merges.
-    #[error(
-        "no merge starts until all nodes can merge, and {0} is down or runs an older version: start it with this version"
-    )]
-    NotUpgraded(NodeId),
     /// Placement cannot give out ids now, for this reason.
     #[error("placement is {0}")]
     Waiting(String),

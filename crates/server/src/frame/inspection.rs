@@ -1,18 +1,16 @@
 //! What a process tells the command `status` about itself.
 
 use serde::{Deserialize, Serialize};
+use shardscope_core::guard::Greeting;
 use shardscope_core::id::{ReplicaId, ShardId};
 use shardscope_core::replica::ReplicaStatus;
 use shardscope_core::traffic::Endpoint;
 
 use super::identity::Identity;
-use super::supplement::Details;
 
 /// The state of a process. Placement has no replicas.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct Inspection {
-    /// `None` for an older version.
-    pub(crate) process: Option<Endpoint>,
     pub(crate) identity: Identity,
     /// Why the process cannot do its work now, as a sentence.
     pub(crate) obstacle: Option<String>,
@@ -23,7 +21,12 @@ pub struct Inspection {
     pub(crate) distrusted_by: Option<Endpoint>,
     /// The shards that are frozen for a merge.
     pub(crate) frozen: Vec<ShardId>,
-    /// Sent separately; `None` for an older version.
-    #[serde(skip)]
-    pub(crate) details: Option<Box<Details>>,
+    /// What the folder of the process says about the cluster's history.
+    pub(crate) greeting: Greeting,
+    /// The number of nodes in its `--peers`.
+    pub(crate) known_nodes: u16,
+    /// The free bytes of its disk, if they are too few.
+    pub(crate) scarce_bytes: Option<u64>,
+    /// From placement: the number of voters in each target.
+    pub(crate) wanted_voters: Vec<(ShardId, usize)>,
 }

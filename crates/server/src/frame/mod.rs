@@ -7,7 +7,6 @@
 pub mod admin;
 pub(crate) mod identity;
 pub(crate) mod inspection;
-pub(crate) mod supplement;
 pub mod watch;
 
 use std::collections::BTreeSet;
@@ -16,6 +15,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use postcard::ser_flavors;
 use serde::{Deserialize, Serialize};
+use shardscope_core::guard::Greeting;
 use shardscope_core::message::Message;
 use shardscope_core::network::Envelope;
 use shardscope_core::traffic::Endpoint;
@@ -29,13 +29,8 @@ use self::watch::{WatchCursor, WatchUpdate};
 use crate::pieces;
 use crate::secret::Challenge;
 
-
-/// The protocol version. A process also understands version 2 (`wire/version_2.rs`) and versions 4 to 10
-/// (`wire/version_4.rs`), but no others.
-pub const VERSION: u8 = 11;
-
-/// The oldest version whose frames are decoded like the current ones. Later versions only add variants.
-pub(crate) const VERSION_4: u8 = 4;
+/// The protocol version. Processes of different versions refuse each other.
+pub const VERSION: u8 = 12;
 
 /// Maximum length of a frame. A snapshot is one frame, so this limits a shard to about four million keys, or to under
 /// three million if keys and values are near 2^64. A larger shard gets no new replicas, and `status` says so.
@@ -86,8 +81,10 @@ pub enum Frame {
     Identity(Identity),
     /// Opens a connection that asks a process about itself.
     Inspect,
-    /// The answer. The connection ends after it.
-    Inspection(Inspection),
+    /// The process that answers, and its state. The connection ends after it.
+    Inspection(Endpoint, Box<Inspection>),
+    /// Nodes and placement send this after [`Identity`](Self::Identity), to compare their histories.
+    Greeting(Greeting),
 }
 
 /// Why bytes are not a valid frame, or why a frame cannot be sent.
@@ -101,11 +98,6 @@ pub enum FrameError {
         "the other process uses version {0} of the protocol, and this one version {VERSION}: run the same release everywhere"
     )]
     Version(u8),
-    /// The other process has an older version, in which there is no such frame.
-    #[error(
-        "the other process uses version {0} of the protocol, which has no such request: upgrade that process"
-    )]
-    Unsupported(u8),
     /// The frame is too long to be sent.
     #[error(
         "a frame of {0} bytes exceeds the limit of {FRAME_BYTES_MAX}: the shard is too large to be sent, so split it"
@@ -144,8 +136,8 @@ impl Frame {
     /// Decodes a frame from its parts.
     pub(crate) fn from_parts(parts: impl Iterator<Item = Bytes>) -> Result<Self, FrameError> {
         match pieces::decode(parts)? {
-            ((VERSION_4..=VERSION, frame), 0) => Ok(frame),
-            ((VERSION_4..=VERSION, _), rest) => Err(FrameError::TrailingBytes(rest)),
+            ((VERSION, frame), 0) => Ok(frame),
+            ((VERSION, _), rest) => Err(FrameError::TrailingBytes(rest)),
             ((version, _), _) => Err(FrameError::Version(version)),
         }
     }
@@ -153,10 +145,10 @@ impl Frame {
     /// Decodes a frame, without the length.
     ///
     /// # Errors
-    /// If the bytes are not exactly one frame of a version from 4 to this one.
+    /// If the bytes are not exactly one frame of this version.
     pub fn from_bytes(bytes: &[u8]) -> Result<Self, FrameError> {
         let (version, rest) = bytes.split_first().ok_or(FrameError::Empty)?;
-        if !matches!(*version, VERSION_4..=VERSION) {
+        if *version != VERSION {
             return Err(FrameError::Version(*version));
         }
         match postcard::take_from_bytes(rest)? {

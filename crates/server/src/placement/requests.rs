@@ -5,18 +5,16 @@ use std::time::Duration;
 
 use shardscope_core::id::{NodeId, ShardId};
 use shardscope_core::placement::{
-    Layout, OWNER, OperatorRequest, Placement, PlacementDisk, RequestRecord, RequestRefusal,
+    Layout, OWNER, OperatorRequest, Placement, PlacementDisk, RequestRefusal,
 };
 use tokio::sync::mpsc;
 use tokio::task::spawn_local;
 use tokio::time::{Instant, sleep};
 
-use super::merge_gate::MergeGate;
 use super::sessions::Sessions;
 use crate::admin::{AdminError, AdminRequest, AdminResponse, ClusterStatus};
-use crate::frame::supplement::Records;
 use crate::host::RuntimeHandle;
-use crate::wire::{AdminCall, TcpWire};
+use crate::wire::AdminCall;
 
 /// How long a request waits until placement has heard from enough nodes. Its connection times out after five seconds.
 pub(super) const NODES_WAIT: Duration = Duration::from_secs(4);
@@ -26,9 +24,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(10);
 pub(super) struct AdminHandler {
     pub(super) placement: Placement,
     pub(super) disk: PlacementDisk,
-    pub(super) wire: TcpWire,
     pub(super) handle: RuntimeHandle,
-    pub(super) merge_gate: Rc<MergeGate>,
     pub(super) node_count: u16,
     pub(super) sessions: Sessions,
 }
@@ -38,24 +34,13 @@ impl AdminHandler {
         while let Some(AdminCall { request, reply }) = requests.recv().await {
             let handler = Rc::clone(&self);
             // Sending fails if the client has disconnected.
-            spawn_local(async move {
-                let (answer, records) = match handler.handle(request).await {
-                    Ok((response, records)) => (Ok(response), records),
-                    Err(error) => (Err(error), Records::new()),
-                };
-                drop(reply.send((answer, records)));
-            });
+            spawn_local(async move { drop(reply.send(handler.handle(request).await)) });
         }
     }
 
-    async fn handle(&self, request: AdminRequest) -> Result<(AdminResponse, Records), AdminError> {
-        let response = match request {
-            AdminRequest::Status => {
-                return Ok((
-                    AdminResponse::Status(self.status()),
-                    self.placement.requests().to_vec(),
-                ));
-            }
+    async fn handle(&self, request: AdminRequest) -> Result<AdminResponse, AdminError> {
+        Ok(match request {
+            AdminRequest::Status => AdminResponse::Status(self.status()),
             AdminRequest::Progress { shard } => self.progress(shard),
             AdminRequest::Nodes => {
                 let nodes = (1..=self.node_count).map(NodeId);
@@ -63,15 +48,14 @@ impl AdminHandler {
                 AdminResponse::Nodes { states, drains: self.placement.drains() }
             }
             AdminRequest::AllocateSession => {
-                let allocate = || self.sessions.allocate(&self.placement, &self.wire);
+                let allocate = || self.sessions.allocate(&self.placement);
                 AdminResponse::Session(self.wait_for(allocate).await?)
             }
-            change => return self.start(change).await,
-        };
-        Ok((response, Records::new()))
+            change => self.start(change).await?,
+        })
     }
 
-    async fn start(&self, change: AdminRequest) -> Result<(AdminResponse, Records), AdminError> {
+    async fn start(&self, change: AdminRequest) -> Result<AdminResponse, AdminError> {
         self.wait_for(|| (!self.placement.is_recovering()).then_some(())).await?;
         let request = match change {
             AdminRequest::Drain { node } => OperatorRequest::Drain(node),
@@ -98,19 +82,14 @@ impl AdminHandler {
         }
         // An empty batch becomes durable after the change: an accepted request survives a crash.
         self.disk.write_durable(Default::default()).await;
-        Ok((
-            AdminResponse::Started { child },
-            vec![RequestRecord { ticket, request, result: None }],
-        ))
+        Ok(AdminResponse::Started { ticket, child })
     }
 
     fn progress(&self, shard: ShardId) -> AdminResponse {
         let all = self.placement.requests();
         let mut own = all.iter().filter(|it| it.request.shards().contains(&shard));
-        let is_changing =
-            !self.placement.is_reconciled(shard) || own.clone().any(|it| it.result.is_none());
-        let failure = own.next_back().and_then(|it| Some(it.result.as_ref()?.words().1?.into()));
-        AdminResponse::Progress { is_changing, failure }
+        let is_changing = !self.placement.is_reconciled(shard) || own.any(|it| it.result.is_none());
+        AdminResponse::Progress { is_changing }
     }
 
     fn status(&self) -> ClusterStatus {
@@ -120,7 +99,8 @@ impl AdminHandler {
         let silent_nodes = nodes.filter(|node| !self.placement.is_live(*node)).collect();
         let mut notes = self.placement.proposals();
         notes.extend(Some(self.placement.note()).filter(|note| !note.is_empty()));
-        ClusterStatus { shards, silent_nodes, note: notes.join("; ") }
+        let requests = self.placement.requests().to_vec();
+        ClusterStatus { shards, silent_nodes, note: notes.join("; "), requests }
     }
 
     /// Gives a placement that has just started time to hear from the nodes.
@@ -140,9 +120,6 @@ impl AdminHandler {
 
     async fn merge(&self, shards: [ShardId; 2]) -> Result<OperatorRequest, AdminError> {
         self.placement.check(&OperatorRequest::Merge(shards, 0)).map_err(|it| self.explain(it))?;
-        if let Some(node) = self.merge_gate.blocking_node(&self.placement) {
-            return Err(AdminError::NotUpgraded(node));
-        }
         let placement = self.placement.clone();
         let count = async move { placement.count_merged_keys(shards[0], shards[1]).await };
         Ok(OperatorRequest::Merge(shards, self.handle.complete(OWNER, count).await?))

@@ -15,7 +15,6 @@ use tokio::sync::Notify;
 use crate::client::FIRST_OWN_ID;
 use crate::host::RuntimeHandle;
 use crate::store::{Store, StoreError};
-use crate::wire::TcpWire;
 
 /// The sequence of session numbers in placement's file.
 pub(crate) const SESSIONS: &str = "sessions";
@@ -42,23 +41,16 @@ impl Sessions {
     }
 
     /// `None` until more numbers are reserved.
-    pub(super) fn allocate(&self, placement: &Placement, wire: &TcpWire) -> Option<u64> {
+    pub(super) fn allocate(&self, placement: &Placement) -> Option<u64> {
         let mut free = self.free.borrow_mut();
         let is_current = free.end >= placement.first_free_client_id();
-        // Once the upgrade of an old cluster is complete, no more sessions share a client id.
-        let fits =
-            |count: &u64| is_current && (*count >= FIRST_OWN_ID || !wire.all_nodes_are_upgraded());
-        let Some(count) = free.next().filter(fits) else {
+        let Some(count) = free.next().filter(|_| is_current) else {
             *free = 0..0;
             self.used_up.notify_waiters();
             return None;
         };
         let random = self.random.borrow_mut().below(1 << RANDOM_BITS);
-        Some(
-            count
-                .checked_sub(FIRST_OWN_ID)
-                .map_or(count, |it| FIRST_OWN_ID + (it << RANDOM_BITS | random)),
-        )
+        Some(FIRST_OWN_ID + ((count - FIRST_OWN_ID) << RANDOM_BITS | random))
     }
 
     /// Reserves numbers whenever none are left.
@@ -66,31 +58,16 @@ impl Sessions {
         &self,
         store: &Store,
         placement: &Placement,
-        (handle, wire): (&RuntimeHandle, &TcpWire),
+        handle: &RuntimeHandle,
         is_empty: bool,
     ) -> Result<Infallible, StoreError> {
         let mut stored = store.reserve(SESSIONS, 0).await?.start;
-        let least = if is_empty && stored == 0 { FIRST_OF_EMPTY_FOLDER } else { 0 };
+        let least = if is_empty && stored == 0 { FIRST_OF_EMPTY_FOLDER } else { FIRST_OWN_ID };
         loop {
-            let mut first = stored.max(least).max(placement.first_free_client_id());
-            if wire.all_nodes_are_upgraded() {
-                first = first.max(FIRST_OWN_ID);
-            }
-            let reserved = if first < FIRST_OWN_ID {
-                // Shared ids have no room for random bits, so only the nodes can vouch for them.
-                let placement = placement.clone();
-                handle
-                    .complete(
-                        OWNER,
-                        async move { placement.reserve_client_ids(first, RESERVED).await },
-                    )
-                    .await
-            } else {
-                stored = store.reserve(SESSIONS, first + RESERVED - stored).await?.end;
-                handle.run_as(OWNER, || placement.announce_client_ids(stored));
-                first..stored
-            };
-            self.free.replace(reserved);
+            let first = stored.max(least).max(placement.first_free_client_id());
+            stored = store.reserve(SESSIONS, first + RESERVED - stored).await?.end;
+            handle.run_as(OWNER, || placement.announce_client_ids(stored));
+            self.free.replace(first..stored);
             self.used_up.notified().await;
         }
     }

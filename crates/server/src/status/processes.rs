@@ -4,11 +4,11 @@ use std::collections::BTreeMap;
 
 use shardscope_core::traffic::Endpoint;
 
-use crate::frame::supplement::Details;
+use crate::frame::inspection::Inspection;
 use crate::histories;
 
-/// The details of the cluster's processes that have any.
-pub(super) type AllDetails = BTreeMap<Endpoint, Box<Details>>;
+/// The answers of the cluster's processes.
+pub(super) type Inspections = BTreeMap<Endpoint, Inspection>;
 
 const CHOOSE_HISTORY: &str = "\
 Nothing was deleted, but you must choose which folders the cluster continues with. Stop all processes, save those
@@ -23,14 +23,14 @@ const WITHOUT_MAJORITY: &str = "\
 If a shard's majority is lost for good, stop all processes, save what is left with
 `backup FILE --from-folders FOLDER...`, and make a new cluster with `create FOLDER --from FILE`.";
 
-pub(super) fn problems(all: &AllDetails) -> Vec<String> {
+pub(super) fn problems(all: &Inspections) -> Vec<String> {
     let (sides, mut problems) = (sides(all), Vec::new());
     if !sides.is_empty() {
         problems
             .push(format!("one history of the cluster is on {}", sides.join(" and another on ")));
     }
-    for (process, details) in all {
-        if let Some(free) = details.scarce_bytes {
+    for (process, inspection) in all {
+        if let Some(free) = inspection.scarce_bytes {
             problems.push(format!(
                 "the disk of {process} is nearly full: {} MB are free",
                 free / 1_000_000
@@ -50,8 +50,8 @@ pub(super) fn problems(all: &AllDetails) -> Vec<String> {
 }
 
 /// What to do if the cluster cannot recover by itself.
-pub(super) fn advice(all: &AllDetails, has_dead_keys: bool) -> Option<&'static str> {
-    match (all.values().any(|it| it.own.is_halted), has_dead_keys) {
+pub(super) fn advice(all: &Inspections, has_dead_keys: bool) -> Option<&'static str> {
+    match (all.values().any(|it| it.greeting.is_halted), has_dead_keys) {
         _ if !sides(all).is_empty() => Some(CHOOSE_HISTORY),
         (true, true) => Some(CHOOSE_HISTORY),
         (true, false) => Some(REPLACE_FOLDER),
@@ -60,8 +60,8 @@ pub(super) fn advice(all: &AllDetails, has_dead_keys: bool) -> Option<&'static s
     }
 }
 
-fn sides(all: &AllDetails) -> Vec<String> {
+fn sides(all: &Inspections) -> Vec<String> {
     histories::sides(
-        &all.iter().map(|(process, it)| (process, &it.own.history)).collect::<Vec<_>>(),
+        &all.iter().map(|(process, it)| (process, &it.greeting.history)).collect::<Vec<_>>(),
     )
 }

@@ -32,11 +32,7 @@ pub(crate) struct ShardHealth {
 }
 
 impl ShardHealth {
-    pub(super) fn of(
-        descriptor: Descriptor,
-        answers: &Answers,
-        listed_leader: Option<NodeId>,
-    ) -> Self {
+    pub(super) fn of(descriptor: Descriptor, answers: &Answers) -> Self {
         let Descriptor { shard, members, .. } = &descriptor;
         let running = |member: &Member| match answers.get(&member.node)? {
             Answer::Report(it) => {
@@ -46,8 +42,6 @@ impl ShardHealth {
         };
         let term = |replica: &&ReplicaStatus| replica.raft.as_ref().map(|raft| raft.term);
         let leader = members.iter().filter_map(running).filter(|it| it.leads()).max_by_key(term);
-        let unseen_leader =
-            listed_leader.filter(|node| matches!(answers.get(node), Some(Answer::Alive)));
         let fault = |member: &Member| {
             fault_of(*member, *shard, answers.get(&member.node), running(member), leader)
         };
@@ -62,7 +56,7 @@ impl ShardHealth {
                 "it needs {} of its {voters} voters, and has {working}",
                 voters / 2 + 1
             )),
-            None => unseen_leader.is_none().then(|| "it has no leader".into()),
+            None => Some("it has no leader".into()),
             Some(it) if it.descriptor.as_ref().is_some_and(|own| own.range != descriptor.range) => {
                 Some("its leader has not applied its last split or merge".into())
             }
@@ -78,7 +72,7 @@ impl ShardHealth {
         let lags = members.iter().map(lag).collect();
         let keys = leader.map(|it| it.keys);
         let last_log = leader.and_then(|it| it.raft.as_ref()).map_or(0, |raft| raft.last_log);
-        let leader = leader.map(|it| it.address.node).or(unseen_leader);
+        let leader = leader.map(|it| it.address.node);
         Self {
             descriptor,
             leader,
@@ -148,7 +142,6 @@ fn fault_of(
     };
     let what = match (answer, replica.filter(|it| it.descriptor.is_some())) {
         (None, _) => "does not respond".into(),
-        (Some(Answer::Alive), _) => return None,
         (Some(Answer::Report(Inspection { obstacle: Some(why), .. })), _) => {
             return Some(why.clone());
         }

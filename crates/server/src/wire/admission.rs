@@ -1,7 +1,7 @@
 //! Keeps processes of different clusters apart.
 //!
 //! `create` gives all folders the same random id. A node without one takes that of placement. Placement without one
-//! takes that of the nodes, or draws one if they are all from an older version. A client trusts placement.
+//! takes that of the nodes, or draws one if all their folders are too old to have one. A client trusts placement.
 
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
@@ -65,14 +65,13 @@ impl Admission {
         }
     }
 
-    /// Admits or refuses `peer`, which has `claimed` an identity unless its version has none.
+    /// Admits or refuses `peer`, which claims the identity `other`.
     pub(super) async fn admit(
         &self,
         process: Endpoint,
         peer: Endpoint,
-        claimed: Option<Identity>,
+        other: Identity,
     ) -> Result<(), CloseReason> {
-        let other = claimed.unwrap_or(Identity::Legacy);
         if is_client(peer) {
             return Ok(());
         }
@@ -87,7 +86,7 @@ impl Admission {
         let adopted = match (process, peer) {
             _ if own.has_id() => None,
             (Endpoint::Placement, _) => self.identity_of_nodes()?,
-            (_, Endpoint::Placement) if other.has_id() || claimed.is_none() => Some(other),
+            (_, Endpoint::Placement) if other.has_id() => Some(other),
             _ => None,
         };
         if let Some(adopted) = adopted.filter(|adopted| *adopted != own) {
@@ -98,7 +97,7 @@ impl Admission {
         // Both ends judge by what was said, so that they agree. The next attempt follows within half a second.
         let is_decided = match (process, peer) {
             (Endpoint::Placement, _) => own.has_id(),
-            (_, Endpoint::Placement) => claimed.is_none_or(Identity::has_id),
+            (_, Endpoint::Placement) => other.has_id(),
             _ => own != Identity::Empty && other != Identity::Empty,
         };
         if is_decided { Ok(()) } else { Err(CloseReason::ClusterUnknown) }

@@ -6,10 +6,9 @@ use std::pin::Pin;
 use std::task::{Context, Poll};
 use std::time::Duration;
 
-use bytes::{Bytes, BytesMut};
+use bytes::Bytes;
 use futures::{SinkExt, StreamExt};
-use serde::Serialize;
-use serde::de::DeserializeOwned;
+use shardscope_core::guard::Greeting;
 use shardscope_core::traffic::Endpoint;
 use socket2::SockRef;
 use thiserror::Error;
@@ -23,15 +22,10 @@ use tokio_util::codec::{FramedRead, FramedWrite, LengthDelimitedCodec};
 use super::AdminCall;
 use super::outbox::Outbox;
 use super::parts::{Arrivals, Departures};
-use super::{version_2, version_4};
 use crate::addresses::HostPort;
 use crate::frame::admin::AdminRequest;
 use crate::frame::identity::Identity;
-use crate::frame::inspection::Inspection;
-use crate::frame::supplement::Records;
-use crate::frame::{
-    FRAME_BYTES_MAX, Frame, FrameError, HANDSHAKE_FRAME_BYTES_MAX, VERSION, VERSION_4, codec,
-};
+use crate::frame::{FRAME_BYTES_MAX, Frame, FrameError, HANDSHAKE_FRAME_BYTES_MAX, codec};
 use crate::secret::{Challenge, Secret, Side};
 
 /// How often an idle connection sends a heartbeat.
@@ -127,8 +121,6 @@ impl CloseReason {
 
 /// A connection whose other end has proven that it knows the secret.
 pub(crate) struct Connection {
-    /// The version in which both ends send.
-    version: u8,
     frames: Frames,
     sink: FramedWrite<OwnedWriteHalf, LengthDelimitedCodec>,
 }
@@ -159,32 +151,16 @@ impl AsyncRead for WatchedReader {
 impl Connection {
     /// Connects to a process.
     pub(crate) async fn connect(address: &HostPort, secret: &Secret) -> Result<Self, CloseReason> {
-        match Self::connect_with(VERSION, address, secret).await {
-            // A process of that version closes a connection that begins with another one.
-            Err(CloseReason::InvalidFrame(FrameError::Version(
-                old @ (version_2::VERSION | VERSION_4..VERSION),
-            ))) => Self::connect_with(old, address, secret).await,
-            result => result,
-        }
-    }
-
-    async fn connect_with(
-        version: u8,
-        address: &HostPort,
-        secret: &Secret,
-    ) -> Result<Self, CloseReason> {
         let stream = timeout(CONNECT_TIMEOUT, TcpStream::connect(address.as_str())).await;
         let stream = stream.map_err(|_| io::Error::from(io::ErrorKind::TimedOut))??;
-        Self::authenticate(stream, secret, Side::Initiator, version).await
+        Self::authenticate(stream, secret, Side::Initiator).await
     }
 
-    /// Runs the handshake over `stream`. The initiator chooses the version. If the responder does not know it, the
-    /// responder answers in `version`, so that both can name the two versions.
+    /// Runs the handshake over `stream`.
     pub(super) async fn authenticate(
         stream: TcpStream,
         secret: &Secret,
         side: Side,
-        version: u8,
     ) -> Result<Self, CloseReason> {
         // Otherwise TCP may hold back a small frame until the previous one is acknowledged. Failure only costs time.
         drop(stream.set_nodelay(true));
@@ -192,7 +168,7 @@ impl Connection {
         let (stream, write) = stream.into_split();
         let read = WatchedReader { stream, last_read: Instant::now() };
         let (frames, sink) = (FramedRead::new(read, codec()), FramedWrite::new(write, codec()));
-        let mut connection = Self { version, frames, sink };
+        let mut connection = Self { frames, sink };
         connection.frames.decoder_mut().set_max_frame_length(HANDSHAKE_FRAME_BYTES_MAX);
         connection.exchange_proofs(secret, side).await?;
         connection.frames.decoder_mut().set_max_frame_length(FRAME_BYTES_MAX);
@@ -202,20 +178,9 @@ impl Connection {
     async fn exchange_proofs(&mut self, secret: &Secret, side: Side) -> Result<(), CloseReason> {
         let mut own = Challenge::default();
         getrandom::fill(&mut own).map_err(io::Error::other)?;
-        let others = match side {
-            Side::Initiator => {
-                self.send(&Frame::Challenge(own)).await?;
-                self.receive().await?
-            }
-            Side::Responder => {
-                let first = receive_bytes(&mut self.frames).await?;
-                if let Some(&old @ (version_2::VERSION | VERSION_4..VERSION)) = first.first() {
-                    self.version = old;
-                }
-                self.send(&Frame::Challenge(own)).await?;
-                decode(self.version, &first)?
-            }
-        };
+        // Both ends send first, so that each can name the version of the other if they differ.
+        self.send(&Frame::Challenge(own)).await?;
+        let others = self.receive().await?;
         let Frame::Challenge(others) = others else { return Err(CloseReason::UnexpectedFrame) };
         self.send(&Frame::Proof(secret.proof(side, &own, &others))).await?;
         match self.receive().await? {
@@ -224,78 +189,44 @@ impl Connection {
         }
     }
 
-    /// The version of the protocol that the other process speaks.
-    pub(super) fn version(&self) -> u8 {
-        self.version
-    }
-
-    /// Tells the other process the own identity, and returns that of the other one, if its version has any.
+    /// Tells the other process the own identity, and returns that of the other one.
     pub(super) async fn exchange_identities(
         &mut self,
         own: Identity,
-    ) -> Result<Option<Identity>, CloseReason> {
-        if self.version < version_4::GUARDS_SINCE {
-            return Ok(None);
-        }
+    ) -> Result<Identity, CloseReason> {
         self.send(&Frame::Identity(own)).await?;
         match self.receive().await? {
-            Frame::Identity(other) => Ok(Some(other)),
+            Frame::Identity(other) => Ok(other),
             _ => Err(CloseReason::UnexpectedFrame),
         }
     }
 
-    /// Sends a supplement, if the other process expects it.
-    pub(super) async fn send_supplement(
+    /// Tells the other process the own greeting, and returns that of the other one.
+    pub(super) async fn exchange_greetings(
         &mut self,
-        supplement: &impl Serialize,
-    ) -> Result<(), CloseReason> {
-        if self.version < version_4::SUPPLEMENTS_SINCE {
-            return Ok(());
+        own: Greeting,
+    ) -> Result<Greeting, CloseReason> {
+        self.send(&Frame::Greeting(own)).await?;
+        match self.receive().await? {
+            Frame::Greeting(other) => Ok(other),
+            _ => Err(CloseReason::UnexpectedFrame),
         }
-        self.send_bytes(postcard::to_stdvec(supplement).map_err(FrameError::from)?.into()).await
-    }
-
-    /// Receives a supplement, if the other process sends it.
-    pub(crate) async fn receive_supplement<T: DeserializeOwned>(
-        &mut self,
-    ) -> Result<Option<T>, CloseReason> {
-        if self.version < version_4::SUPPLEMENTS_SINCE {
-            return Ok(None);
-        }
-        let bytes = receive_bytes(&mut self.frames).await?;
-        Ok(Some(postcard::from_bytes(&bytes).map_err(FrameError::from)?))
-    }
-
-    /// Answers the command `status`.
-    pub(super) async fn send_inspection(
-        mut self,
-        mut inspection: Inspection,
-    ) -> Result<(), CloseReason> {
-        let details = inspection.details.take().unwrap_or_default();
-        self.send(&Frame::Inspection(inspection)).await?;
-        self.send_supplement(&details).await
     }
 
     /// Sends a frame.
     pub(crate) async fn send(&mut self, frame: &Frame) -> Result<(), CloseReason> {
-        let bytes = translate(self.version, frame.to_bytes()?)?
-            .ok_or(FrameError::Unsupported(self.version))?;
-        self.send_bytes(bytes).await
-    }
-
-    async fn send_bytes(&mut self, bytes: Bytes) -> Result<(), CloseReason> {
-        let sent = timeout(WRITE_TIMEOUT, self.sink.send(bytes)).await;
+        let sent = timeout(WRITE_TIMEOUT, self.sink.send(frame.to_bytes()?)).await;
         Ok(sent.map_err(|_| CloseReason::Stalled)??)
     }
 
     /// Receives the next frame.
     pub(crate) async fn receive(&mut self) -> Result<Frame, CloseReason> {
-        receive(self.version, &mut self.frames).await
+        receive(&mut self.frames).await
     }
 
-    /// Acknowledges the only request of the connection.
-    pub(super) async fn acknowledge(mut self) -> CloseReason {
-        self.send(&Frame::Heartbeat).await.err().unwrap_or(CloseReason::Answered)
+    /// Answers the only request of the connection.
+    pub(super) async fn reply(mut self, answer: &Frame) -> CloseReason {
+        self.send(answer).await.err().unwrap_or(CloseReason::Answered)
     }
 
     /// Sends the frames in `outbox` and passes received frames to `on_frame`, until the connection ends. Frames in
@@ -306,15 +237,15 @@ impl Connection {
         accepts_parts: bool,
         on_frame: impl FnMut(Frame) -> Result<(), CloseReason>,
     ) -> CloseReason {
-        let Self { version, frames, sink } = self;
-        let receive = receive_all(version, frames, accepts_parts, on_frame);
-        let Err(reason) = tokio::try_join!(send_all(version, sink, outbox), receive);
+        let Self { frames, sink } = self;
+        let receive = receive_all(frames, accepts_parts, on_frame);
+        let Err(reason) = tokio::try_join!(send_all(sink, outbox), receive);
         reason
     }
 
     /// Passes a request to placement and sends its answer.
     pub(super) async fn answer(
-        mut self,
+        self,
         request: AdminRequest,
         placement: &mpsc::Sender<AdminCall>,
     ) -> CloseReason {
@@ -323,53 +254,17 @@ impl Connection {
         if placement.send(AdminCall { request, reply }).await.is_err() {
             return CloseReason::ClosedByPeer;
         }
-        let Ok((answer, records)) = answer.await else { return CloseReason::ClosedByPeer };
-        let mut sent = self.send(&Frame::AdminResponse(answer)).await;
-        if sent.is_ok() && self.version >= version_4::RESULTS_SINCE {
-            sent = self.send_supplement(&records).await;
-        }
-        sent.err().unwrap_or(CloseReason::Answered)
-    }
-
-    /// Receives what follows placement's answer. An older placement keeps no records.
-    pub(crate) async fn receive_records(&mut self) -> Result<Records, CloseReason> {
-        if self.version < version_4::RESULTS_SINCE {
-            return Ok(Records::new());
-        }
-        Ok(self.receive_supplement().await?.unwrap_or_default())
+        let Ok(answer) = answer.await else { return CloseReason::ClosedByPeer };
+        self.reply(&Frame::AdminResponse(answer)).await
     }
 }
 
-/// Translates an encoded frame to the version of the other process. Returns `None` for a message that this version does
-/// not have.
-fn translate(version: u8, frame: Bytes) -> Result<Option<Bytes>, FrameError> {
-    match version {
-        version_2::VERSION => version_2::encode(Frame::from_bytes(&frame)?),
-        VERSION_4..VERSION => version_4::translate(version, &frame),
-        _ => Ok(Some(frame)),
-    }
-}
-
-fn decode(version: u8, bytes: &[u8]) -> Result<Frame, FrameError> {
-    match bytes {
-        [version_2::VERSION, frame @ ..] if version == version_2::VERSION => {
-            version_2::decode(frame)
-        }
-        [other, ..] if *other != version => Err(FrameError::Version(*other)),
-        _ => Frame::from_bytes(bytes),
-    }
-}
-
-async fn receive(version: u8, frames: &mut Frames) -> Result<Frame, CloseReason> {
-    Ok(decode(version, &receive_bytes(frames).await?)?)
-}
-
-async fn receive_bytes(frames: &mut Frames) -> Result<BytesMut, CloseReason> {
+async fn receive(frames: &mut Frames) -> Result<Frame, CloseReason> {
     let started = Instant::now();
     loop {
         let last_read = frames.get_ref().last_read.max(started);
         match timeout_at(last_read + READ_TIMEOUT, frames.next()).await {
-            Ok(bytes) => return Ok(bytes.ok_or(CloseReason::ClosedByPeer)??),
+            Ok(bytes) => return Ok(Frame::from_bytes(&bytes.ok_or(CloseReason::ClosedByPeer)??)?),
             Err(_) if frames.get_ref().last_read > last_read => {}
             Err(_) => return Err(CloseReason::TimedOut),
         }
@@ -377,7 +272,6 @@ async fn receive_bytes(frames: &mut Frames) -> Result<BytesMut, CloseReason> {
 }
 
 async fn receive_all(
-    version: u8,
     mut frames: Frames,
     accepts_parts: bool,
     mut on_frame: impl FnMut(Frame) -> Result<(), CloseReason>,
@@ -386,7 +280,7 @@ async fn receive_all(
     loop {
         let has_room = long.has_room();
         tokio::select! {
-            received = receive(version, &mut frames), if has_room => match received? {
+            received = receive(&mut frames), if has_room => match received? {
                 Frame::Part { bytes, is_last } if accepts_parts => long.add(bytes, is_last).await?,
                 frame => on_frame(frame)?,
             },
@@ -396,17 +290,13 @@ async fn receive_all(
 }
 
 async fn send_all(
-    version: u8,
     mut sink: FramedWrite<OwnedWriteHalf, LengthDelimitedCodec>,
     outbox: &Outbox,
 ) -> Result<Infallible, CloseReason> {
-    let mut departures =
-        Departures::new(outbox, (version != version_2::VERSION).then_some(version));
+    let mut departures = Departures::new(outbox);
     loop {
         while let Some(frame) = departures.next()? {
-            if let Some(frame) = translate(version, frame)? {
-                sink.feed(frame).await?;
-            }
+            sink.feed(frame).await?;
         }
         SinkExt::<Bytes>::flush(&mut sink).await?;
         if timeout(HEARTBEAT_INTERVAL, departures.wait()).await.is_err() {
@@ -441,7 +331,7 @@ mod tests {
             let server = secret.clone();
             let accepted = spawn_local(async move {
                 let (stream, _) = listener.accept().await.expect("a connection");
-                Connection::authenticate(stream, &server, Side::Responder, VERSION).await
+                Connection::authenticate(stream, &server, Side::Responder).await
             });
             let address: HostPort = link.address().to_string().parse().expect("an address");
             let sender = Connection::connect(&address, &secret).await.expect("it accepts");

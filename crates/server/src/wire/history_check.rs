@@ -42,8 +42,7 @@ impl HistoryCheck {
         }
         let clearance = Clearance(Some(self.news.subscribe()));
         let greeting = self.greeter.borrow().as_ref().map(Greeter::greeting).unwrap_or_default();
-        connection.send_supplement(&greeting).await?;
-        let theirs = connection.receive_supplement().await?.unwrap_or_default();
+        let theirs = connection.exchange_greetings(greeting).await?;
         let Some(greeter) = &*self.greeter.borrow() else { return Ok(clearance) };
         let handshake = greeter.receive(peer, &theirs, &is_connected);
         if handshake.has_news {

@@ -14,8 +14,6 @@ mod parts;
 mod permissions;
 #[cfg(test)]
 mod tests;
-pub(crate) mod version_2;
-pub(crate) mod version_4;
 mod watch_source;
 
 use std::cell::{Cell, RefCell};
@@ -34,11 +32,10 @@ use tracing::{debug, error, info, warn};
 
 use crate::addresses::{Addresses, HostPort};
 use crate::blocking::run_blocking;
+use crate::frame::Frame;
 use crate::frame::admin::{AdminError, AdminRequest, AdminResponse};
 use crate::frame::inspection::Inspection;
-use crate::frame::supplement::Records;
 pub use crate::frame::watch::SentTotals;
-use crate::frame::{Frame, VERSION};
 use crate::secret::{Secret, Side};
 pub(crate) use admission::Admission;
 pub use connection::CloseReason;
@@ -47,7 +44,6 @@ use history_check::{Clearance, HistoryCheck};
 pub(crate) use outbox::Outbox;
 use permissions::is_client;
 pub(crate) use watch_source::{WatchSource, expect_heartbeat};
-
 
 /// The pause before the first attempt to reconnect. It doubles with each attempt.
 const RECONNECT_DELAY_MIN: Duration = Duration::from_millis(20);
@@ -92,8 +88,8 @@ type MessageObserver = Box<dyn Fn(&Envelope<Message>)>;
 /// A request that placement has received and not answered yet.
 pub(crate) struct AdminCall {
     pub(crate) request: AdminRequest,
-    /// Sends the answer and its supplement to the client.
-    pub(crate) reply: oneshot::Sender<(Result<AdminResponse, AdminError>, Records)>,
+    /// Sends the answer to the client.
+    pub(crate) reply: oneshot::Sender<Result<AdminResponse, AdminError>>,
 }
 
 /// What a process offers on incoming connections, besides exchanging messages.
@@ -118,8 +114,7 @@ struct Link {
     calls: Rc<client_calls::ClientCalls>,
     /// The task that owns the connection. If the other process reconnects, a new task replaces it.
     task: Rc<RefCell<Option<AbortHandle>>>,
-    /// The protocol version of the current connection; `None` without one.
-    version: Rc<Cell<Option<u8>>>,
+    is_connected: Rc<Cell<bool>>,
 }
 
 impl TcpWire {
@@ -169,18 +164,6 @@ impl TcpWire {
     #[must_use]
     pub fn sent(&self) -> SentTotals {
         self.0.sent.borrow().clone()
-    }
-
-    /// Whether every node is connected, and none of them with version 2 of the protocol.
-    pub(crate) fn all_nodes_are_upgraded(&self) -> bool {
-        let links = self.0.links.borrow();
-        let mut nodes = links.iter().filter(|(peer, _)| matches!(peer, Endpoint::Node(_)));
-        nodes.all(|(_, link)| link.version.get() > Some(version_2::VERSION))
-    }
-
-    /// The version of the protocol on the connection to `peer`; `None` without one.
-    pub(crate) fn version_of(&self, peer: Endpoint) -> Option<u8> {
-        self.0.links.borrow().get(&peer)?.version.get()
     }
 
     /// Creates a link to every process, and maintains the connections that this process initiates. The other links
@@ -256,7 +239,8 @@ impl TcpWire {
         let admission = self.admission();
         let claimed = connection.exchange_identities(admission.identity()).await?;
         admission.admit(self.0.own, peer, claimed).await?;
-        let is_connected = |other| self.version_of(other).is_some();
+        let is_connected =
+            |other| self.0.links.borrow().get(&other).is_some_and(|link| link.is_connected.get());
         let clearance =
             self.0.history_check.run(&mut connection, (self.0.own, peer), is_connected).await?;
         Ok((connection, clearance))
@@ -271,7 +255,7 @@ impl TcpWire {
         link: &Link,
         delay: &mut Duration,
     ) -> CloseReason {
-        link.version.set(Some(connection.version()));
+        link.is_connected.set(true);
         link.calls.connect();
         let on_frame = |frame| {
             *delay = RECONNECT_DELAY_MIN;
@@ -282,7 +266,7 @@ impl TcpWire {
             reason = clearance.expired() => reason,
             reason = connection.run(&link.outbox, !is_client(peer), on_frame) => reason,
         };
-        link.version.set(None);
+        link.is_connected.set(false);
         self.abandon_calls(link);
         reason
     }
@@ -337,12 +321,11 @@ impl TcpWire {
             let (secret, services, refusals) =
                 (secret.clone(), services.clone(), Rc::clone(&refusals));
             spawn_local(async move {
-                let reason =
-                    match Connection::authenticate(stream, &secret, Side::Responder, VERSION).await
-                    {
-                        Ok(connection) => wire.serve(connection, services).await,
-                        Err(reason) => reason,
-                    };
+                let reason = match Connection::authenticate(stream, &secret, Side::Responder).await
+                {
+                    Ok(connection) => wire.serve(connection, services).await,
+                    Err(reason) => reason,
+                };
                 // A refused process tries again several times a second. Only the first time is worth a warning.
                 let is_new = |refusals: &mut BTreeSet<_>| {
                     refusals.len() < REFUSALS_MAX && refusals.insert((address, reason.to_string()))
@@ -386,20 +369,17 @@ impl TcpWire {
             }
             (Ok(Frame::Watch(cursor)), _) => watch.serve(connection, cursor, &|| self.sent()).await,
             (Ok(Frame::Inspect), _) => {
-                let inspection = Inspection {
-                    process: Some(self.0.own),
-                    identity: self.admission().identity(),
-                    ..inspect()
-                };
-                connection.send_inspection(inspection).await.err().unwrap_or(CloseReason::Answered)
+                let identity = self.admission().identity();
+                let inspection = Box::new(Inspection { identity, ..inspect() });
+                connection.reply(&Frame::Inspection(self.0.own, inspection)).await
             }
             (Ok(Frame::CutLinks(cut_off)), _) if breakable.is_some() => {
                 self.0.cut_off.replace(cut_off);
-                connection.acknowledge().await
+                connection.reply(&Frame::Heartbeat).await
             }
             (Ok(Frame::SlowDisk(by)), _) if let Some(delay) = breakable => {
                 delay.set(by);
-                connection.acknowledge().await
+                connection.reply(&Frame::Heartbeat).await
             }
             (Ok(Frame::AdminRequest(request)), Some(placement)) => {
                 connection.answer(request, &placement).await
@@ -506,16 +486,6 @@ impl Wire<Message> for TcpWire {
             && let Some(abandon) = self.0.abandon.borrow().clone()
         {
             return drop(spawn_local(async move { abandon(call) }));
-        }
-        if link.version.get() == Some(version_2::VERSION)
-            && let Some(answer) = version_2::answer_for_peer(&envelope)
-        {
-            return self.deliver(answer);
-        }
-        if link.version.get().is_some_and(|version| version < version_4::GUARDS_SINCE)
-            && let Some(answer) = version_4::answer_for_peer(&envelope)
-        {
-            return self.deliver(answer);
         }
         let (wire, kind) = (self.clone(), envelope.payload.kind());
         let count = move |bytes: usize| {

@@ -30,8 +30,6 @@ const DECODING_MAX: usize = 2;
 /// Decides what a connection sends next: a short frame, or a part of a long one.
 pub(super) struct Departures<'a> {
     outbox: &'a Outbox,
-    /// The version of the other process, if it supports parts. Otherwise long frames are sent whole.
-    parts_version: Option<u8>,
     /// The long frame that is being sent.
     long: Option<Departing>,
     /// How many short frames were sent since the last part.
@@ -49,8 +47,8 @@ struct Departing {
 type Part = (Bytes, bool);
 
 impl<'a> Departures<'a> {
-    pub(super) fn new(outbox: &'a Outbox, parts_version: Option<u8>) -> Self {
-        Self { outbox, parts_version, long: None, short_since_part: 0 }
+    pub(super) fn new(outbox: &'a Outbox) -> Self {
+        Self { outbox, long: None, short_since_part: 0 }
     }
 
     /// The next encoded frame; `None` if none is ready.
@@ -59,12 +57,7 @@ impl<'a> Departures<'a> {
     /// None in practice: a part can always be encoded.
     pub(super) fn next(&mut self) -> Result<Option<Bytes>, FrameError> {
         if self.long.is_none() {
-            let (version, part_bytes) = match self.parts_version {
-                Some(version) => (version, PART_BYTES),
-                None => (VERSION, FRAME_BYTES_MAX + 1),
-            };
-            self.long =
-                self.outbox.pop_long().map(|frame| Departing::start(frame, version, part_bytes));
+            self.long = self.outbox.pop_long().map(Departing::start);
         }
         let is_parts_turn = self.short_since_part >= SHORT_FRAMES_PER_PART;
         let has_part = self.long.as_mut().is_some_and(Departing::has_part);
@@ -80,11 +73,7 @@ impl<'a> Departures<'a> {
         if is_last {
             self.long = None;
         }
-        if self.parts_version.is_some() {
-            Frame::Part { bytes, is_last }.to_bytes().map(Some)
-        } else {
-            Ok(Some(bytes))
-        }
+        Frame::Part { bytes, is_last }.to_bytes().map(Some)
     }
 
     /// Waits until there is another frame to send.
@@ -100,12 +89,12 @@ impl<'a> Departures<'a> {
 }
 
 impl Departing {
-    fn start(frame: Frame, version: u8, part_bytes: usize) -> Self {
+    fn start(frame: Frame) -> Self {
         let (sender, parts) = mpsc::channel(PARTS_WAITING);
         spawn_blocking(move || {
             let send =
                 |part: Vec<u8>, is_last| sender.blocking_send((part.into(), is_last)).is_ok();
-            let encoded = pieces::encode(&(version, &frame), part_bytes, |part| send(part, false));
+            let encoded = pieces::encode(&(VERSION, &frame), PART_BYTES, |part| send(part, false));
             // Fails if the connection has ended.
             drop(encoded.map(|rest| send(rest, true)));
         });
@@ -190,8 +179,7 @@ mod tests {
             outbox.push_long(long_frame(40_000), 40_000);
             let heartbeat = Frame::Heartbeat.to_bytes().expect("it is short");
             (0..200).for_each(|_| outbox.push(heartbeat.clone()));
-            let (mut departures, mut arrivals) =
-                (Departures::new(&outbox, Some(VERSION)), Arrivals::default());
+            let (mut departures, mut arrivals) = (Departures::new(&outbox), Arrivals::default());
             let mut parts = Vec::new();
             for at in 0..203 {
                 if let Some(long) = departures.long.as_mut().filter(|long| long.next.is_none()) {
@@ -207,23 +195,6 @@ mod tests {
             assert!(departures.next().expect("it can be encoded").is_none());
             let received = arrivals.decoded().await.expect("a frame").expect("it is valid");
             assert_eq!(received.to_bytes().ok(), long_frame(40_000).to_bytes().ok());
-        });
-    }
-
-    /// Given a process that does not support parts: it gets the whole frame at once.
-    #[test]
-    fn an_older_process_gets_a_long_frame_whole() {
-        run(async {
-            let outbox = Outbox::default();
-            outbox.push_long(long_frame(40_000), 40_000);
-            let mut departures = Departures::new(&outbox, None);
-            let sent = loop {
-                match departures.next().expect("it can be encoded") {
-                    Some(sent) => break sent,
-                    None => departures.wait().await,
-                }
-            };
-            assert_eq!(Some(sent), long_frame(40_000).to_bytes().ok());
         });
     }
 

@@ -4,16 +4,16 @@ use std::sync::Arc;
 
 use shardscope_core::id::{ClientId, NodeId, ReplicaId, ShardId};
 use shardscope_core::key::{Epoch, Key, KeyRange};
-use shardscope_core::network::CallId;
-use shardscope_core::raft::message::{RaftMessage, RaftReply, Rpc};
+use shardscope_core::raft::message::{RaftMessage, Rpc};
 use shardscope_core::raft::state::{ShardState, Value};
 use shardscope_core::raft::types::{SnapshotMeta, Vote};
 use shardscope_core::trace::Trace;
-use tokio::io::{AsyncReadExt, AsyncWriteExt};
+use tokio::io::AsyncWriteExt;
 use tokio::net::TcpStream;
 use tokio::task::LocalSet;
 
 use super::*;
+use crate::frame::VERSION;
 use crate::frame::identity::Identity;
 use crate::secret::Side;
 use crate::watch::{ProcessStatus, WatchCursor};
@@ -44,86 +44,13 @@ fn the_error_names_the_version_of_the_other_process() {
             let mut old = TcpStream::connect(address.as_str()).await.expect("it listens");
             let (stream, _) = listener.accept().await.expect("a connection");
             old.write_all(&greeting(3)).await.expect("it is connected");
-            let connection =
-                Connection::authenticate(stream, &Secret::default(), side, VERSION).await;
+            let connection = Connection::authenticate(stream, &Secret::default(), side).await;
             let reason = connection.err().expect("the versions differ");
             assert!(reason.is_permanent());
             let expected =
                 format!("uses version 3 of the protocol, and this one version {VERSION}");
             assert!(reason.to_string().contains(&expected), "{reason}");
         }
-    });
-}
-
-/// Given a process of version 2, which closes a connection that begins with another version: this version connects
-/// again, and both understand each other.
-#[test]
-fn a_process_of_version_2_is_connected_to_with_its_version() {
-    block_on(async {
-        let (listener, address) = listener().await;
-        let old_process = spawn_local(accept_as_version_2(listener));
-        let connected = Connection::connect(&address, &Secret::default()).await;
-        let mut connection = connected.expect("the old version is understood");
-        let mut old = old_process.await.expect("no panic");
-        assert_eq!((connection.version(), old.version()), (2, 2));
-        let question = Envelope::new(CLIENT, N1, None, Message::Locate(Key(1)));
-        connection.send(&Frame::Message(question)).await.expect("it is connected");
-        let received = old.receive().await.expect("it is a frame of version 2");
-        assert!(matches!(
-            received,
-            Frame::Message(Envelope { payload: Message::Locate(Key(1)), .. })
-        ));
-    });
-}
-
-/// Refuses a connection that begins with the current version, and accepts the next one.
-async fn accept_as_version_2(listener: TcpListener) -> Connection {
-    let (mut refused, _) = listener.accept().await.expect("a connection");
-    let mut first = [0; 38];
-    refused.write_all(&greeting(2)).await.expect("it is connected");
-    refused.read_exact(&mut first).await.expect("it is connected");
-    assert_eq!(first[4], VERSION);
-    drop(refused);
-    let (stream, _) = listener.accept().await.expect("a second connection");
-    // Answers in the version in which the other side begins.
-    let secret = Secret::default();
-    let accepted = Connection::authenticate(stream, &secret, Side::Responder, VERSION).await;
-    accepted.expect("the secret is the same")
-}
-
-/// Given a node of version 2, which knows no health check: it counts as healthy only while it is connected.
-#[test]
-fn a_node_of_version_2_is_healthy_while_it_is_connected() {
-    block_on(async {
-        let (own, old, placement) = (listener().await, listener().await, listener().await);
-        let nodes = vec![own.1, old.1];
-        let addresses = Addresses { nodes, placement: placement.1, secret: Secret::default() };
-        let (sender, mut answers) = mpsc::unbounded_channel();
-        let wire = TcpWire::new(N1, Rc::new(move |answer| drop(sender.send(answer))));
-        wire.connect(&addresses);
-        let mut old = accept_as_version_2(old.0).await;
-        assert!(matches!(old.receive().await, Ok(Frame::Hello { .. })));
-
-        let n2 = Endpoint::Node(NodeId(2));
-        let ask = |call| {
-            let rpc = Rpc::HealthCheck;
-            let check = Message::Raft(RaftMessage { to: ReplicaId(2), from: None, rpc });
-            let question = Envelope::new(N1, n2, Some(ShardId(1)), check);
-            wire.carry(Envelope { call: Some(CallId(call)), ..question });
-        };
-        ask(7);
-        let answer = answers.recv().await.expect("the wire exists");
-        assert!(matches!(answer.payload, Message::RaftReply(RaftReply::Healthy)));
-        assert_eq!(answer.in_reply_to, Some(CallId(7)));
-
-        drop(old);
-        let is_connected = || wire.0.links.borrow()[&n2].version.get().is_some();
-        while is_connected() {
-            tokio::time::sleep(Duration::from_millis(1)).await;
-        }
-        ask(8);
-        tokio::task::yield_now().await;
-        assert!(answers.try_recv().is_err(), "nobody is there");
     });
 }
 

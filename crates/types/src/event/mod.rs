@@ -17,7 +17,6 @@ use crate::operation::{Answer, Change, Operation, WriteAnswer};
 use crate::time::Time;
 use crate::traffic::{Endpoint, ExternalPeer, LinkFaults, MessageKind, Traffic};
 
-
 /// Something that happened during a run.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Event {

@@ -11,7 +11,6 @@ mod testing;
 mod waker_slot;
 pub mod watch;
 
-
 /// The other side of the channel is gone.
 #[derive(Copy, Clone, PartialEq, Eq, Debug, thiserror::Error)]
 #[error("the sending side of the channel is gone")]
