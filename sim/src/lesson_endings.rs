@@ -17,9 +17,9 @@ impl Lesson {
     /// # Errors
     /// If the script cannot run with this seed.
     pub fn endings(options: &Options) -> Result<Vec<Vec<String>>, Error> {
-        let Some(lesson) = Self::named(options.scenario_name()) else { return Ok(Vec::new()) };
+        let Some(lesson) = Self::named(&options.scenario) else { return Ok(Vec::new()) };
         let play = |(number, options): (usize, Options)| {
-            let script = Scenario::named(options.scenario_name()).map_or("", |it| it.script);
+            let script = Scenario::named(&options.scenario).map_or("", |it| it.script);
             let mut run = Simulation::without_checkers(&options)?;
             Script::parse(script)?.run(&mut run, WAIT_MAX)?;
             Ok(lesson.results(number, run.narrator()))

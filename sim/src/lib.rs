@@ -79,6 +79,7 @@ mod version;
 pub use shardscope_engine::view;
 use shardscope_engine::{command, error, moment, replay, report, run, script, session};
 
+pub use shardscope_core::client::KeyPattern;
 pub use shardscope_core::event::{
     DropReason, EntryKind, Event, EventKind, MergeFailure, MergeStep, OperationOutcome, Origin,
     PlacementStep, Refusal, Role,

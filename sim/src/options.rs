@@ -3,7 +3,6 @@
 //! Every recording stores them. `Simulation::new` validates them once; all other code gets valid
 //! values.
 
-mod extra;
 mod sites;
 
 use std::time::Duration;
@@ -11,8 +10,7 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 
 use crate::error::Error;
-pub(crate) use extra::ExtraOptions;
-use shardscope_core::client::LoadOptions;
+use shardscope_core::client::{KeyPattern, LoadOptions};
 use shardscope_core::id::{ClientId, NodeId};
 use shardscope_core::key::{Key, KeyRange};
 use shardscope_core::node::write_cost_percent;
@@ -30,7 +28,7 @@ use shardscope_core::wire::{LinkOptions, Locations};
 /// To change some of them, write `Options { nodes: 3, ..Options::seeded(7) }`. A script sets them by the same names, as
 /// in `option nodes = 3`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(remote = "Self", default, deny_unknown_fields)]
+#[serde(default, deny_unknown_fields)]
 pub struct Options {
     /// The seed of all random choices.
     pub seed: u64,
@@ -71,12 +69,19 @@ pub struct Options {
     /// Number of log entries that are kept before a snapshot, so that followers that are slightly
     /// behind need no snapshot.
     pub log_kept: u64,
+    /// Maximum number of entries in one message to a follower (OpenRaft: `max_payload_entries`); 0 means one for each
+    /// client that a run can have.
+    #[serde(skip_serializing_if = "is_default")]
+    pub entries_per_append: u64,
     /// Number of client operations that a node serves in a second, one after the other; 0 means no limit. A write takes
     /// longer with more than three replicas, and less long with fewer. Each write that the node replicates for another
     /// leader counts as a part of an operation. Messages between nodes never wait.
     pub node_capacity: u32,
     /// Mean pause of a client between two operations.
     pub think_ns: u64,
+    /// How clients choose their keys.
+    #[serde(skip_serializing_if = "is_default")]
+    pub key_pattern: KeyPattern,
     /// Share of writes among the clients' operations.
     pub write_percent: u8,
     /// Share of deletes among the writes.
@@ -100,10 +105,13 @@ pub struct Options {
     /// entry use all keys; in the four phases, they use the two halves alternately.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub client_keys: Vec<(Key, Key)>,
+    /// The number of each node's site, in the order of the nodes; empty for a single site.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub sites: Vec<u16>,
     /// Nodes that are far from the others and near each other.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub far_nodes: Vec<NodeId>,
-    /// Extra one-way latency between the far nodes and the others, or between any two of the `sites` of a script.
+    /// Extra one-way latency between the far nodes and the others, or between any two of the `sites`.
     pub far_latency_ns: u64,
     /// What placement does with a shard that stays hot.
     pub auto_split: AutoSplit,
@@ -122,8 +130,7 @@ pub struct Options {
     pub clock_offset_ns: u64,
     /// The order of tasks that are ready at the same instant.
     pub wake_order: WakeOrder,
-    /// The name of a built-in scenario; empty for the four phases. If a script sets an option that has no field here,
-    /// such as `entries_per_append`, that follows the name.
+    /// The name of a built-in scenario; empty for the four phases.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub scenario: String,
     /// The planted bug to switch on. Every build contains the lessons' bugs. The other bugs test the
@@ -156,8 +163,10 @@ impl Default for Options {
             sleep_after_ms: 0,
             snapshot_every: 64,
             log_kept: 16,
+            entries_per_append: 0,
             node_capacity: 150,
             think_ns: 2_000_000,
+            key_pattern: KeyPattern::Random,
             write_percent: 60,
             delete_percent: 0,
             update_percent: 0,
@@ -167,6 +176,7 @@ impl Default for Options {
             read_from: ReadFrom::Leader,
             client_homes: Vec::new(),
             client_keys: Vec::new(),
+            sites: Vec::new(),
             far_nodes: Vec::new(),
             far_latency_ns: 0,
             auto_split: AutoSplit::Off,
@@ -187,6 +197,12 @@ impl Options {
     #[must_use]
     pub fn seeded(seed: u64) -> Self {
         Self { seed, ..Self::default() }
+    }
+
+    /// The same options for another scenario.
+    #[must_use]
+    pub fn with_scenario(self, name: &str) -> Self {
+        Self { scenario: name.into(), ..self }
     }
 
     /// Maximum number of nodes: the page has no room for more.
@@ -291,7 +307,7 @@ impl Options {
             pre_vote: self.pre_vote,
             snapshot_every: self.snapshot_every,
             log_kept: self.log_kept,
-            writes_max: match self.extra().entries_per_append {
+            writes_max: match self.entries_per_append {
                 // Each client has at most one write in progress.
                 0 => Self::CLIENTS_MAX.into(),
                 entries => entries,
@@ -431,7 +447,7 @@ impl Options {
                 Self::ENTRIES_MAX
             ));
         }
-        if self.extra().entries_per_append > Self::ENTRIES_MAX {
+        if self.entries_per_append > Self::ENTRIES_MAX {
             return bad(format!("entries_per_append must be at most {}", Self::ENTRIES_MAX));
         }
         self.validate_load()
@@ -505,6 +521,14 @@ mod tests {
     fn a_client_waits_for_two_operations_of_a_node_at_half_speed() {
         let slow = Options { node_capacity: 10, ..Options::default() };
         assert!(slow.timeouts().answer > Duration::from_millis(400));
+    }
+
+    #[test]
+    fn only_an_option_that_is_changed_becomes_a_line_of_a_script() {
+        let options = Options { entries_per_append: 2, ..Options::default() };
+        let recording = crate::Simulation::new(&options).expect("it is valid").recording();
+        let script = crate::ScriptFile::format_recording(&recording);
+        assert_eq!(script, "option entries_per_append = 2\n");
     }
 
     #[test]

@@ -399,7 +399,7 @@ impl Simulation {
     ) -> (View, Commentary) {
         let (Self { cluster, narrator, phases, log, .. }, view) =
             (session.run().simulation(), session.view(logs));
-        let challenge = Challenge::named(cluster.options.scenario_name());
+        let challenge = Challenge::named(&cluster.options.scenario);
         let is_lesson = phases.scenario.is_some() && Lesson::applies_to(&cluster.options);
         let context = Context {
             // A lesson knows by itself when the run has left it, even in a recording.

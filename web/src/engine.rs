@@ -116,12 +116,12 @@ shardscope_engine::declare_calls! {
         /// Whether the run has the four phases: scenarios and runs with many shards have none.
         fn hasPhases(&mut self) -> bool {
             let options = self.simulation().options();
-            options.scenario_name().is_empty() && options.supports_phases()
+            options.scenario.is_empty() && options.supports_phases()
         }
 
         /// The script that leads to the first view of a challenge; `null` for other runs.
         fn challengeOpening(&mut self) -> Option<String> {
-            Challenge::named(self.simulation().options().scenario_name()).map(Challenge::opening)
+            Challenge::named(&self.simulation().options().scenario).map(Challenge::opening)
         }
 
         /// Replaces the run by the four phases under another load, with the same seed.
@@ -141,7 +141,7 @@ shardscope_engine::declare_calls! {
 
         /// Runs one check of the run's challenge; `null` after the last one. The caller restores the memory afterwards.
         fn checkChallenge(&mut self, index: usize) -> Option<Check> {
-            match Challenge::named(self.simulation().options().scenario_name()) {
+            match Challenge::named(&self.simulation().options().scenario) {
                 Some(challenge) => challenge.check(index, &mut self.0)?,
                 None => None,
             }

@@ -44,8 +44,6 @@ pub struct LoadOptions {
 /// How a client chooses the keys of its background load.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-#[non_exhaustive]
-#[doc(hidden)]
 pub enum KeyPattern {
     /// At random, mostly near the middle of the key space.
     #[default]

@@ -32,7 +32,6 @@ pub fn carry_out<P: Payload>(
     };
     let all = || (1..=nodes).map(NodeId);
     Some(match *command {
-        _ if command.is_extra() => return None,
         Command::Isolate { node } => {
             checked().and_then(|()| separate(wire, all(), &[vec![node]], false))
         }

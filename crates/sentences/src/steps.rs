@@ -112,7 +112,7 @@ impl StepChecker {
             };
             self.check.compared += 1;
             let is_authored =
-                told.phase > 0 || !session.run().simulation().options().scenario_name().is_empty();
+                told.phase > 0 || !session.run().simulation().options().scenario.is_empty();
             if !is_drawn
                 || is_authored && !is_well_formed(&step.caption)
                 || !self.holds(&told, session)

@@ -103,7 +103,7 @@ impl Cluster {
                 Client::new(ClientId(c), runtime, network, trace, load, &first)
             };
             let clients: Vec<Client> = (1..=options.clients.into()).map(client).collect();
-            let pattern = options.extra().key_pattern;
+            let pattern = options.key_pattern;
             clients.iter().for_each(|client| client.set_key_pattern(pattern));
             let (placement, disk) = start_placement(&runtime, &network, &trace, options, &first);
             let connections = Rc::new(Connections::new(nodes.clone(), placement.clone()));

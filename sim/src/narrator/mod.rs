@@ -181,13 +181,13 @@ impl Narrator {
         let step = step.or_else(|| self.requests.note_command(command, cluster.runtime.now()));
         let step = step.or_else(|| self.dropped.note_command(cluster.runtime.now()));
         let step = step.or_else(|| self.outline.as_mut()?.note_command(command, cluster));
-        if *command == Command::HOLD_TIMERS {
+        if *command == Command::HoldTimers {
             // Timers that were released at this very moment have not run.
             self.told
                 .retain(|it| it.sentence.topic != Topic::Timers || it.at < cluster.runtime.now());
         }
         // The engine's statements expect timers that run.
-        let is_told = cluster.holds_timers() || *command == Command::RELEASE_TIMERS;
+        let is_told = cluster.holds_timers() || *command == Command::ReleaseTimers;
         let step = step
             .or_else(|| Background::of(command, cluster).filter(|_| is_told).map(Step::Background));
         self.offer(step, cluster);
@@ -286,7 +286,7 @@ impl Narrator {
     }
 
     fn tell_phase(&mut self, phase: u8, step: PhaseStep, cluster: &Cluster) {
-        let phase = Some(phase).filter(|_| cluster.options.scenario_name().is_empty());
+        let phase = Some(phase).filter(|_| cluster.options.scenario.is_empty());
         self.select(&Step::Phase(step), phase, cluster);
     }
 

@@ -31,7 +31,7 @@ pub(super) fn read(phase: u8, cluster: &Cluster, history: &ClusterHistory) -> (N
         Nodes::of(&layout.voters) == Nodes::of(voters)
             && Nodes::of(&layout.learners) == Nodes::of(learners)
     };
-    let keys_increase = cluster.options.extra().key_pattern == KeyPattern::Increasing
+    let keys_increase = cluster.options.key_pattern == KeyPattern::Increasing
         && cluster.options.client_keys.is_empty();
     let result =
         match leaders.iter().find(gets_most).filter(|_| phase == 4 && keys.len() >= REQUESTS_MIN) {

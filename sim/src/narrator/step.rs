@@ -138,8 +138,8 @@ impl Background {
                 Self::Separated(nodes(first), nodes(&others.concat()), sides.len())
             }
             Command::Heal => Self::Healed,
-            Command::HOLD_TIMERS => Self::Timers { are_held: true },
-            Command::RELEASE_TIMERS => Self::Timers { are_held: false },
+            Command::HoldTimers => Self::Timers { are_held: true },
+            Command::ReleaseTimers => Self::Timers { are_held: false },
             _ => return None,
         })
     }

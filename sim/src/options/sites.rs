@@ -6,7 +6,7 @@ use shardscope_core::id::{ClientId, NodeId};
 impl Options {
     /// Each node, and the number of its site.
     pub(crate) fn node_sites(&self) -> Vec<(NodeId, u16)> {
-        let listed = self.extra().sites;
+        let listed = &self.sites;
         let far = listed.iter().max().unwrap_or(&1) + 1;
         let site = |node: NodeId| match self.far_nodes.contains(&node) {
             true => far,
@@ -29,7 +29,7 @@ impl Options {
     }
 
     pub(super) fn check_sites(&self) -> Result<(), String> {
-        let sites = self.extra().sites;
+        let sites = &self.sites;
         if sites.is_empty() {
             Ok(())
         } else if sites.len() != usize::from(self.nodes)

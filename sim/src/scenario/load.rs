@@ -3,7 +3,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::options::{ExtraOptions, Options};
+use crate::options::Options;
 use shardscope_core::client::KeyPattern;
 use shardscope_core::key::Key;
 
@@ -49,7 +49,7 @@ impl Load {
             Some((first, last)) if first == last => (HotKeys::OneKey, first.0, last.0),
             Some((first, last)) => (HotKeys::OneRange, first.0, last.0),
         };
-        let keys = match options.extra().key_pattern {
+        let keys = match options.key_pattern {
             KeyPattern::Increasing => HotKeys::Increasing,
             KeyPattern::Hashed => HotKeys::Hashed,
             _ => keys,
@@ -61,11 +61,12 @@ impl Load {
     #[must_use]
     pub fn options(self, seed: u64) -> Options {
         let options = Options { clients: self.clients, ..Options::seeded(seed) };
-        let extra = |key_pattern| ExtraOptions { key_pattern, ..ExtraOptions::default() };
         let half = match self.keys {
             HotKeys::Middle => return options,
-            HotKeys::Increasing => return options.with_extra(&extra(KeyPattern::Increasing)),
-            HotKeys::Hashed => return options.with_extra(&extra(KeyPattern::Hashed)),
+            HotKeys::Increasing => {
+                return Options { key_pattern: KeyPattern::Increasing, ..options };
+            }
+            HotKeys::Hashed => return Options { key_pattern: KeyPattern::Hashed, ..options },
             HotKeys::OneRange => HALF_WIDTH,
             HotKeys::OneKey => 0,
         };

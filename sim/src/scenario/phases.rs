@@ -57,16 +57,16 @@ impl Phases {
     /// # Errors
     /// Lists the built-in scenarios if the options name an unknown one.
     pub(crate) fn new(options: &Options) -> Result<Self, String> {
-        let scenario = Scenario::named(options.scenario_name());
-        if !options.scenario_name().is_empty()
+        let scenario = Scenario::named(&options.scenario);
+        if !options.scenario.is_empty()
             && scenario.is_none()
-            && Challenge::named(options.scenario_name()).is_none()
+            && Challenge::named(&options.scenario).is_none()
         {
             let names: Vec<&str> = Scenario::all()
                 .map(|s| s.name)
                 .chain(CHALLENGES.iter().map(Challenge::name))
                 .collect();
-            let (unknown, names) = (options.scenario_name(), names.join(", "));
+            let (unknown, names) = (&options.scenario, names.join(", "));
             return Err(format!("there is no scenario \"{unknown}\"; the scenarios are {names}"));
         }
         Ok(Self { scenario, ..Self::default() })
@@ -331,7 +331,7 @@ fn restore_layout(phase: u8, cluster: &Cluster) {
 
 /// Whether the run's options and shards fit the phases.
 fn has_phases(cluster: &Cluster) -> bool {
-    cluster.options.scenario_name().is_empty()
+    cluster.options.scenario.is_empty()
         && cluster.options.supports_phases()
         && !is_child_gone(cluster)
 }

@@ -62,7 +62,7 @@ impl RunOptions for Options {
     }
 
     fn scenario(&self) -> Option<ScenarioView> {
-        Scenario::named(self.scenario_name()).map(ScenarioView::from)
+        Scenario::named(&self.scenario).map(ScenarioView::from)
     }
 }
 

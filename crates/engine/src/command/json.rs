@@ -65,7 +65,6 @@ impl Serialize for Command {
         let form = Self::serialize(self, serde_json::value::Serializer);
         let form = form.map_err(S::Error::custom)?;
         let fields = form.as_object().and_then(|form| form.values().next()?.as_object());
-        let fields = fields.filter(|_| !self.is_extra());
         let mut map = to.serialize_map(Some(1 + fields.map_or(0, Map::len)))?;
         map.serialize_entry(TAG, self.name())?;
         for (name, value) in fields.into_iter().flatten() {
@@ -87,7 +86,7 @@ mod tests {
         let voters = vec![NodeId(4), NodeId(5)];
         let cases = [
             (Command::Heal, r#"{"type":"heal"}"#),
-            (Command::HOLD_TIMERS, r#"{"type":"hold_timers"}"#),
+            (Command::HoldTimers, r#"{"type":"hold_timers"}"#),
             (Command::Crash { node: NodeId(1) }, r#"{"type":"crash","node":1}"#),
             (
                 Command::Move { shard: ShardId(2), voters, learners: Vec::new() },

@@ -4,7 +4,6 @@
 //! Commands are plain data. `cluster` carries them out, and a recording stores them with their
 //! times. This file declares each command, its example and the command that ends it.
 
-mod extra;
 mod json;
 mod label;
 mod table;
@@ -149,6 +148,11 @@ pub enum Command {
         /// On which node.
         node: NodeId,
     },
+    /// Hold the election timers of all nodes: no replica campaigns because of a timeout. [`Elect`](Self::Elect) still
+    /// works.
+    HoldTimers,
+    /// Let the election timers run again. Those that have run out meanwhile fire at once.
+    ReleaseTimers,
     /// Stop a replica from applying entries. It still appends them. A crash of its node ends this.
     HoldApply {
         /// On which node.
@@ -338,7 +342,6 @@ const CLIENTS: &str = "Clients";
 const STORY: &str = "Story";
 
 // Each command with its name and fields, an example, and what the example does. Fields after a semicolon are optional.
-// A constant has empty parentheses, and stands before the variant that it is made of.
 // A script may leave out the names of the fields that the example has. Every application has the commands of `NETWORK`
 // and `MESSAGES`.
 commands! {
@@ -347,8 +350,8 @@ commands! {
         "restart": Restart { node } => "restart n1", "starts n1 again from its disk";
         "pause": Pause { node } => "pause n1", "pauses n1, which keeps its memory";
         "resume": Resume { node } => "resume n1", "lets n1 continue where it stopped";
-        "hold_timers": HOLD_TIMERS () => "hold_timers", "holds all election timers, so that only elect starts an election";
-        "release_timers": RELEASE_TIMERS () => "release_timers", "lets election timers fire again";
+        "hold_timers": HoldTimers {} => "hold_timers", "holds all election timers, so that only elect starts an election";
+        "release_timers": ReleaseTimers {} => "release_timers", "lets election timers fire again";
         "drain": Drain { node } => "drain n1", "takes n1 out of service: its leaderships and replicas move to other nodes";
         "undrain": Undrain { node } => "undrain n1", "lets n1 get leaderships and replicas again";
         "crash_placement": CrashPlacement {} => "crash_placement", "stops placement, which splits, merges and moves shards";
@@ -480,7 +483,6 @@ impl Command {
     /// All nodes that the command names.
     pub fn nodes(&self) -> Vec<NodeId> {
         match self {
-            _ if self.is_extra() => Vec::new(),
             Self::Cut(link) | Self::Hold(link) | Self::Release(link) | Self::HealLink(link) => {
                 vec![link.from, link.to]
             }
@@ -508,6 +510,7 @@ impl Command {
             Self::HoldApply { node, shard } => Self::ReleaseApply { node, shard },
             Self::HoldDisk { node } => Self::ReleaseDisk { node },
             Self::FillDisk { node } => Self::FreeDisk { node },
+            Self::HoldTimers => Self::ReleaseTimers,
             Self::CrashPlacement => Self::RestartPlacement,
             Self::Drain { node } => Self::Undrain { node },
             _ => return None,
@@ -560,6 +563,7 @@ impl Command {
             | Self::Undrain { .. }
             | Self::HealNode { .. }
             | Self::Release(_)
+            | Self::ReleaseTimers
             | Self::HealLink(_)
             | Self::Reconnect { .. }
             | Self::Heal

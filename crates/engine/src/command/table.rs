@@ -26,19 +26,6 @@ macro_rules! command {
     ($from:ident, $command:ident (rest)) => {
         Command::$command($from.rest()?)
     };
-    ($from:ident, $constant:ident ()) => {
-        Command::$constant
-    };
-}
-
-/// Matches one command, whatever its fields.
-macro_rules! pattern {
-    ($constant:ident ()) => {
-        Command::$constant
-    };
-    ($command:ident $fields:tt) => {
-        Command::$command { .. }
-    };
 }
 
 /// Defines the items that derive from the table. The code does not compile if a command is missing.
@@ -57,13 +44,13 @@ macro_rules! commands {
             /// Its name, as in scripts.
             pub fn name(&self) -> &'static str {
                 match *self {
-                    $($(table::pattern!($command $fields) => $name,)*)*
+                    $($(Self::$command { .. } => $name,)*)*
                 }
             }
 
             fn topic(&self) -> &'static str {
                 match *self {
-                    $($(table::pattern!($command $fields))|* => $topic,)*
+                    $($(Self::$command { .. })|* => $topic,)*
                 }
             }
 
@@ -77,4 +64,4 @@ macro_rules! commands {
     };
 }
 
-pub(super) use {command, commands, pattern};
+pub(super) use {command, commands};

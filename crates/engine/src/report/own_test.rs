@@ -157,7 +157,6 @@ fn script(commands: &[(u64, Command)], facts: &Facts) -> Vec<String> {
 fn for_one_group(command: &Command) -> Option<Command> {
     use Command as C;
     match *command {
-        _ if command.is_extra() => None,
         C::FillDisk { node } => Some(C::HoldDisk { node }),
         C::FreeDisk { node } => Some(C::ReleaseDisk { node }),
         C::LoseDisk { node } | C::RestoreDisk { node } | C::FlipBit { node, .. } => {

@@ -20,7 +20,7 @@ pub(super) const CLASSROOM: Scenario = Scenario {
         ..one_entry_at_a_time()
     },
     stops: lesson_stops![
-        Both "ending": Cue::Command(&Command::HOLD_TIMERS) => Own(
+        Both "ending": Cue::Command(&Command::HoldTimers) => Own(
             "Five voters, led by n1. Their **timers are held**, so you decide.",
             "A node's switch crashes it. The handle between two nodes builds a wall. A click on a follower's ring \
              makes it time out, and start an election. Each message carries one entry, as in the Raft paper's \

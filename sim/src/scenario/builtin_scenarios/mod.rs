@@ -91,7 +91,7 @@ impl Scenario {
     #[doc(hidden)]
     pub fn setup_script(options: &Options) -> &'static str {
         let Self { name, script, .. } = classroom::CLASSROOM;
-        if options.scenario_name() == name { script } else { "" }
+        if options.scenario == name { script } else { "" }
     }
 
     pub(crate) fn outline(&self, options: &Options) -> Outline {

@@ -21,7 +21,7 @@ use crate::narrator::{
     Claim, Commentary, Ending, Guess, LessonView, Measurements, Narrator, Prediction, RuleView,
     SwitchView, Topic, Variant, Words,
 };
-use crate::options::{ExtraOptions, Options};
+use crate::options::Options;
 use crate::stage::Exchange;
 use shardscope_core::client::KeyPattern;
 use shardscope_core::id::NodeId;
@@ -137,7 +137,7 @@ impl Lesson {
 
     /// Which run of its lesson has these options. Any other run counts as a first one.
     pub(super) fn variant_of(options: &Options) -> Variant {
-        let name = options.scenario_name();
+        let name = options.scenario.as_str();
         let is_second = Self::named(name).is_some_and(|it| it.scenario.name != name);
         if is_second || Self::rule_off(options).is_some() {
             Variant::Without
@@ -173,7 +173,7 @@ impl Lesson {
             lesson.rule.as_ref().filter(|rule| match rule.switch {
                 Switch::Plant(plant) => options.plant == Some(plant),
                 setting => {
-                    lesson.scenario.name == options.scenario_name()
+                    lesson.scenario.name == options.scenario
                         && setting.apply(options.clone()) == *options
                 }
             })
@@ -182,20 +182,19 @@ impl Lesson {
 
     /// Whether the run is a lesson or the classroom, or lacks the rule of a lesson.
     pub(crate) fn applies_to(options: &Options) -> bool {
-        options.scenario_name() == CLASSROOM.name
-            || Self::named(options.scenario_name()).is_some()
+        options.scenario == CLASSROOM.name
+            || Self::named(&options.scenario).is_some()
             || Self::rule_off(options).is_some()
     }
 
     /// Adds the lesson of a run, and the links from its sentences to other lessons.
     pub(crate) fn annotate(commentary: &mut Commentary, options: &Options) {
-        let lesson = Self::named(options.scenario_name());
+        let lesson = Self::named(&options.scenario);
         commentary.lesson = lesson.map(Self::view);
         commentary.lesson_switch = lesson.and_then(|it| it.switch_view(Self::variant_of(options)));
         commentary.rule_off = Self::rule_off(options).map(|rule| rule.label);
         for step in &mut commentary.steps {
-            let mut others =
-                LESSONS.iter().filter(|it| it.scenario.name != options.scenario_name());
+            let mut others = LESSONS.iter().filter(|it| it.scenario.name != options.scenario);
             step.why = others
                 .find(|it| it.explains.iter().any(|topic| topic.name() == step.topic))
                 .map(Self::link);
@@ -270,15 +269,14 @@ fn busy_cluster(key_pattern: KeyPattern) -> Options {
         clients: 12,
         write_percent: 100,
         link_latency_ns: (1_500_000, 1_500_000),
+        key_pattern,
         ..Options::default()
     }
-    .with_extra(&ExtraOptions { key_pattern, ..ExtraOptions::default() })
 }
 
 /// Five voters, whose leader can copy an old entry without its own.
 pub(super) fn one_entry_at_a_time() -> Options {
-    Options { nodes: 5, voters: 5, replace_after_ms: 0, ..small_cluster() }
-        .with_extra(&ExtraOptions { entries_per_append: 1, ..ExtraOptions::default() })
+    Options { nodes: 5, voters: 5, replace_after_ms: 0, entries_per_append: 1, ..small_cluster() }
 }
 
 const fn guess(

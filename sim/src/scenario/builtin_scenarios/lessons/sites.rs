@@ -6,7 +6,7 @@ use crate::narrator::Claim::Measured as Holds;
 use crate::narrator::Cue::{Command, Measure};
 use crate::narrator::Words::{Measured, Own};
 use crate::narrator::{Measurements, Prediction, Variant, Words};
-use crate::options::{ExtraOptions, Options};
+use crate::options::Options;
 use shardscope_core::id::NodeId;
 
 /// The site of each node.
@@ -25,9 +25,9 @@ pub(in crate::scenario) fn in_sites(nodes: u16) -> Options {
         write_percent: 100,
         think_ns: 90_000_000,
         replace_after_ms: 0,
+        sites: SITES[..nodes.into()].to_vec(),
         ..Options::default()
     }
-    .with_extra(&ExtraOptions { sites: SITES[..nodes.into()].to_vec(), ..ExtraOptions::default() })
 }
 
 /// The latency of a layout, and the sites without which it has stopped. `tests` has a stop for each site.
