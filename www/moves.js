@@ -56,7 +56,7 @@ export function moveOf({ view, sceneDetails, commands }, { kind, shard: id, node
     [view.placementDown, 'no placement', 'Placement is down, so nothing can move'],
     [shard.handover === 'frozen', 'merging', `${name} is being merged`],
     [
-      !hasMajority(shard, view.nodes),
+      sceneDetails?.withoutMajority.includes(id),
       'no majority',
       `${name} cannot change without a majority of its voters`,
     ],
@@ -77,17 +77,6 @@ export function moveOf({ view, sceneDetails, commands }, { kind, shard: id, node
     label: 'Move here',
     text: `Move ${name} from ${nodeName(from)} to ${target}`,
   };
-}
-
-/**
- * @param {Shard} shard
- * @param {import('./types.d.ts').Node[]} nodes
- */
-function hasMajority({ voters }, nodes) {
-  return (
-    nodes.filter(({ id, status }) => voters.includes(id) && status === 'up').length * 2 >
-    voters.length
-  );
 }
 
 /**

@@ -44,7 +44,7 @@ function labelsOf({ majorityOf, counts }, view) {
         ? ['majority']
         : [`majority in ${some}`, some];
   const [old, next] = counts.map(([own, all]) => `${own} of ${all}`);
-  const [oldMark, nextMark] = counts.map(([own, all]) => (2 * own > all ? '✓' : '✕'));
+  const [oldMark, nextMark] = counts.map(([, , isMajority]) => (isMajority ? '✓' : '✕'));
   if (next)
     return [
       `old voters ${old} ${oldMark}, new voters ${next} ${nextMark}`,

@@ -6,6 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::id::{NodeId, ShardId};
 use crate::key::{Descriptor, Epoch};
+use crate::majority::has_majority;
 
 /// The ids that may be in use, and the changes under way.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -108,7 +109,7 @@ impl Ledger {
     pub(crate) fn has_majority(&self, last: NodeId, agree: &dyn Fn(NodeId) -> bool) -> bool {
         [&self.keepers, &self.next_keepers].iter().all(|nodes| {
             let nodes = nodes.iter().filter(|node| !self.has_left(**node, last));
-            2 * nodes.clone().filter(|node| agree(**node)).count() > nodes.count()
+            has_majority(nodes, |node| agree(*node))
         })
     }
 }

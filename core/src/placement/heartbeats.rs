@@ -17,6 +17,7 @@ use super::{Layout, OWNER, Placement};
 use crate::guard::GuardMessage;
 use crate::id::{NodeId, ReplicaId, ShardId};
 use crate::key::{Descriptor, Key, Member};
+use crate::majority::has_majority;
 use crate::message::{Heartbeat, LedShard, Message, ShardLocation};
 use crate::network::{Envelope, ReplyTo};
 use crate::runtime::Time;
@@ -119,10 +120,9 @@ impl State {
     pub(super) fn has_quorum(&self, descriptor: &Descriptor) -> bool {
         let (lost, voters) =
             (self.lost_with_disk(descriptor), descriptor.members.iter().filter(|m| m.voter));
-        let usable = voters.clone().filter(|m| {
+        has_majority(voters, |m| {
             self.node_state(m.node).rights().counts_for_quorum && !lost.contains(&m.replica)
-        });
-        2 * usable.count() > voters.count()
+        })
     }
 
     /// The location of a removed replica that may be destroyed now. An old or damaged one stays until the shard that has

@@ -15,6 +15,7 @@ use super::view::{ClusterView, ShardView};
 use crate::event::PlacementStep;
 use crate::id::{NodeId, ShardId};
 use crate::key::Member;
+use crate::majority::is_majority;
 use crate::message::{OrderReply, PlacementOrder};
 use crate::runtime::Time;
 
@@ -49,7 +50,7 @@ fn successor(view: &ClusterView, shard: &ShardView) -> Option<Member> {
     let is_draining = |node| view.node(node).is_some_and(|it| it.is_draining);
     let is_futile = if shard.is_unreported {
         let reached = voters().filter(|m| view.node(m.node).is_some_and(|it| it.is_live)).count();
-        asked.count > 0 && reached * 2 <= voters().count()
+        asked.count > 0 && !is_majority(reached, voters().count())
     } else if is_draining(shard.leader?) && !shard.is_busy() {
         asked.count >= ROUNDS * voters().count()
     } else {

@@ -10,6 +10,7 @@ use std::collections::BTreeSet;
 use crate::event::{PlacementStep, Refusal};
 use crate::id::NodeId;
 use crate::key::Descriptor;
+use crate::majority::is_majority;
 
 /// Checks `step` while the nodes in `unavailable` are down. Returns the reason if it must not be taken.
 pub(super) fn check(
@@ -49,7 +50,7 @@ pub(super) fn check_majority(voters: &[NodeId], unavailable: &BTreeSet<NodeId>) 
     plant!(QuorumNotMinded => return None);
     let live = voters.iter().filter(|node| !unavailable.contains(node)).count();
     let count = |n: usize| u16::try_from(n).unwrap_or(u16::MAX);
-    (live * 2 <= voters.len())
+    (!is_majority(live, voters.len()))
         .then_some(Refusal::NoQuorum { live: count(live), voters: count(voters.len()) })
 }
 

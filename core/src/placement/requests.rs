@@ -6,6 +6,7 @@ use super::state::State;
 use super::{Layout, OperatorRequest, RequestRefusal, RequestResult};
 use crate::id::{NodeId, ShardId};
 use crate::key::Descriptor;
+use crate::majority::is_majority;
 
 type Checked<T = ()> = Result<T, RequestRefusal>;
 
@@ -75,7 +76,10 @@ impl State {
         let silent: Vec<_> =
             layout.voters.iter().copied().filter(|node| !self.is_live(*node)).collect();
         plant!(QuorumNotMinded => let silent = Vec::new());
-        refuse_if(silent.len() * 2 >= voters, RequestRefusal::NoQuorum(shard, voters, silent))?;
+        refuse_if(
+            !is_majority(voters - silent.len(), voters),
+            RequestRefusal::NoQuorum(shard, voters, silent),
+        )?;
         refuse_if(self.is_merging(shard), RequestRefusal::Busy(shard))?;
         self.check_available(shard)
     }

@@ -23,6 +23,7 @@ use super::state::{has_quorum, votes};
 use super::types::LogId;
 use crate::event::Refusal;
 use crate::id::ReplicaId;
+use crate::majority::is_majority;
 use crate::runtime::LocalInstant;
 
 /// Heartbeat intervals that the search for a faster leader can take: one until it starts, one for the pings of each
@@ -63,7 +64,7 @@ impl RaftHandle {
         let missing_quorum = |progress: &Progress<'_>| {
             [&now, &after].into_iter().find_map(|voters| {
                 let live = voters.iter().filter(|v| progress.missing_entries(**v) == 0).count();
-                (live * 2 <= voters.len())
+                (!is_majority(live, voters.len()))
                     .then_some(Refusal::NoQuorum { live: count(live), voters: count(voters.len()) })
             })
         };

@@ -25,6 +25,7 @@ use crate::event::MergeStep;
 use crate::guard::{History, OldCopy};
 use crate::id::{NodeId, ReplicaAddress, ReplicaId, ShardId};
 use crate::key::{Key, KeyRange};
+use crate::majority::has_majority;
 
 /// A copy of a stopped node's disk, for [`salvage`].
 pub struct StoppedNode {
@@ -191,7 +192,7 @@ impl StoredReplica {
                 .any(|it| it.address.replica == **voter && it.is_intact && it.last <= self.last)
         };
         let voters = membership.get_joint_config().last();
-        voters.is_some_and(|voters| voters.iter().filter(is_behind).count() * 2 >= voters.len())
+        voters.is_some_and(|voters| !has_majority(voters, |voter| !is_behind(&voter)))
     }
 }
 

@@ -10,6 +10,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::id::{ClientId, ReplicaId, ShardId};
 use crate::key::{Descriptor, Epoch, Key, KeyRange, Member};
+use crate::majority::has_majority;
 use crate::operation::WriteAnswer;
 use crate::trace::digest_of;
 
@@ -273,7 +274,7 @@ pub fn votes(membership: &Membership, replica: ReplicaId) -> bool {
 /// Whether the live replicas are a majority of each of the membership's configurations.
 pub fn has_quorum(membership: &Membership, is_live: impl Fn(ReplicaId) -> bool) -> bool {
     let mut configs = membership.get_joint_config().iter();
-    configs.all(|voters| voters.iter().filter(|v| is_live(**v)).count() * 2 > voters.len())
+    configs.all(|voters| has_majority(voters, |voter| is_live(*voter)))
 }
 
 /// The digest of one pair.

@@ -31,5 +31,6 @@ pub mod view;
 pub mod words;
 
 use shardscope_runtime::{
-    checker, event, id, key, network, operation, runtime, status, time_text, trace, traffic, wire,
+    checker, event, id, key, majority, network, operation, runtime, status, time_text, trace,
+    traffic, wire,
 };

@@ -8,6 +8,7 @@ use std::collections::BTreeSet;
 
 use openraft_recorder::{Call, Content, State};
 use shardscope_runtime::id::NodeId;
+use shardscope_runtime::majority::is_majority;
 use shardscope_runtime::traffic::MessageKind;
 
 use crate::cause::{Cause, Explanation};
@@ -245,7 +246,7 @@ impl Explainer<'_> {
         let lacking = sets
             .map(|set| (set.len(), set.iter().copied().filter_map(obstacle).collect::<Vec<_>>()));
         let found: BTreeSet<usize> = lacking
-            .filter(|(all, lost)| 2 * lost.len() >= *all)
+            .filter(|(all, lost)| !is_majority(all - lost.len(), *all))
             .flat_map(|(_, lost)| lost)
             .collect();
         (!found.is_empty()).then(|| found.into_iter().collect())

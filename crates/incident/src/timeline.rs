@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use openraft_recorder::{Content, Members, Outcome, RaftState, Record, Request, State};
 use shardscope_runtime::id::NodeId;
+use shardscope_runtime::majority::has_majority;
 use shardscope_runtime::traffic::MessageKind;
 
 use crate::clocks::{Clocks, Done, Effects};
@@ -285,9 +286,8 @@ impl<'a> Timeline<'a> {
 
     /// Whether the voters for which `holds` is true are a majority at a given time. False if the voters are unknown.
     pub(crate) fn is_majority(&self, at: u64, holds: impl Fn(NodeId) -> bool) -> bool {
-        let has_majority =
-            |set: &Vec<NodeId>| 2 * set.iter().filter(|node| holds(**node)).count() > set.len();
-        self.members(at).is_some_and(|members| members.sets.iter().all(has_majority))
+        let agrees = |set: &Vec<NodeId>| has_majority(set, |node| holds(*node));
+        self.members(at).is_some_and(|members| members.sets.iter().all(agrees))
     }
 
     /// Whether a node records all calls of its log store at a time.

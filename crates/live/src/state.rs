@@ -9,6 +9,7 @@ use shardscope_core::client::ClientStatus;
 use shardscope_core::event::{Event, EventKind, Role};
 use shardscope_core::id::{ClientId, NodeId, ReplicaAddress, ShardId};
 use shardscope_core::key::{Descriptor, KeyRange};
+use shardscope_core::majority::is_majority;
 use shardscope_core::node::status::{self, NodeReport};
 use shardscope_core::replica::ReplicaStatus;
 use shardscope_core::runtime::Time;
@@ -421,7 +422,7 @@ fn served_range(nodes: &[NodeState], node: NodeId, shard: ShardId) -> Option<Key
     let leads = leader.raft.as_ref().is_some_and(|status| status.role == Role::Leader);
     let has_lease =
         voters == 1 || leader.is_asleep || leader.since_quorum_ack.is_some_and(|ago| ago < lease);
-    (leads && has_lease && up * 2 > voters).then_some(*range)
+    (leads && has_lease && is_majority(up, voters)).then_some(*range)
 }
 
 fn traffic_view((kind, (messages, bytes)): (MessageKind, (u64, u64))) -> TrafficView {

@@ -24,4 +24,6 @@ pub mod probe;
 pub mod runtime;
 pub mod wire;
 
-pub use shardscope_types::{event, id, key, operation, status, time_text, trace, traffic};
+pub use shardscope_types::{
+    event, id, key, majority, operation, status, time_text, trace, traffic,
+};

@@ -8,6 +8,7 @@ use std::time::Duration;
 use shardscope_engine::view::LogEntryKind;
 use shardscope_runtime::event::Role;
 use shardscope_runtime::id::{NodeId, ReplicaId, term_of};
+use shardscope_runtime::majority::has_majority;
 use shardscope_runtime::probe::{Config, LogPoint, VoteFact};
 
 /// The maximum number of characters that a report quotes from a request.
@@ -101,9 +102,7 @@ impl Members {
 
     /// Whether the voters that `has` accepts are a majority of each configuration.
     pub(crate) fn has_quorum(&self, has: impl Fn(u16) -> bool) -> bool {
-        let majority =
-            |all: &Vec<u16>| all.iter().filter(|node| has(**node)).count() * 2 > all.len();
-        self.voters.iter().all(majority)
+        self.voters.iter().all(|set| has_majority(set, |node| has(*node)))
     }
 
     pub(crate) fn fact(&self) -> Rc<Config> {

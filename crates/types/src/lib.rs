@@ -7,6 +7,7 @@
 pub mod event;
 pub mod id;
 pub mod key;
+pub mod majority;
 pub mod operation;
 pub mod status;
 pub mod time;

@@ -13,6 +13,7 @@ use crate::error::CommandError;
 use shardscope_core::checker::names;
 use shardscope_core::id::{NodeId, ShardId};
 use shardscope_core::key::Descriptor;
+use shardscope_core::majority::is_majority;
 use shardscope_core::node::Node;
 use shardscope_core::placement::{
     Layout, OperatorRequest, RequestRefusal as Refusal, RequestResult,
@@ -134,7 +135,7 @@ impl Cluster {
             Refusal::NoSuchShard(shard) => self.shard(shard).is_ok(),
             Refusal::NotLive(_, node) => self.is_up(node),
             Refusal::NoQuorum(_, voters, ref silent) => {
-                silent.iter().filter(|it| !self.is_up(**it)).count() * 2 < voters
+                is_majority(voters - silent.iter().filter(|it| !self.is_up(**it)).count(), voters)
             }
             Refusal::NotAVoter(shard, node) => {
                 self.shard(shard).is_ok_and(|it| it.member_on(node).is_some_and(|m| m.voter))

@@ -9,6 +9,7 @@ use crate::error::CommandError;
 use shardscope_core::event::EventKind;
 use shardscope_core::id::{NodeId, ReplicaId, ShardId};
 use shardscope_core::key::{Descriptor, Member};
+use shardscope_core::majority::is_majority;
 use shardscope_core::node::Node;
 use shardscope_core::placement::PlacementDisk;
 use shardscope_core::raft::salvage::StoppedNode;
@@ -70,7 +71,7 @@ impl Cluster {
             .iter()
             .filter(|node| !self.placement.is_draining(node.id()) && !drained.contains(&node.id()));
         let remembering = in_service.clone().filter(|node| !self.has_wrong_disk(node));
-        silent.is_empty() || remembering.count() * 2 > in_service.count() + silent.len()
+        silent.is_empty() || is_majority(remembering.count(), in_service.count() + silent.len())
     }
 
     /// Whether the node has an empty or old disk, and has not joined again.
@@ -95,7 +96,7 @@ impl Cluster {
         };
         let voters = shard.members.iter().filter(|member| member.voter);
         let working = voters.clone().filter(|it| !is_lost(it) && healthy.contains(&it.node));
-        voters.clone().any(|it| is_lost(&it)) && working.count() * 2 <= voters.count()
+        voters.clone().any(|it| is_lost(&it)) && !is_majority(working.count(), voters.count())
     }
 
     /// What a power cut would leave on the nodes. Leaves out the empty and old disks that their nodes have not replaced.

@@ -10,6 +10,7 @@ use crate::observer::ClusterHistory;
 use crate::stage::{LessonPast, NoVote};
 use shardscope_core::event::{EventKind, Role};
 use shardscope_core::id::{NodeId, ShardId};
+use shardscope_core::majority::is_majority;
 use shardscope_core::network::Payload;
 use shardscope_core::node::{Node, NodeStatus};
 use shardscope_core::placement::Layout;
@@ -198,14 +199,15 @@ fn split_vote(
             // A vote counts even if its voter has crashed since.
             None => past.is_some_and(|it| it.has_granted(*node, own.node, term)),
         };
-        2 * cluster.nodes.iter().map(Node::id).filter(may_vote).count() <= voters_of(candidate)
+        let willing = cluster.nodes.iter().map(Node::id).filter(may_vote).count();
+        !is_majority(willing, voters_of(candidate))
     };
     let is_over = !cluster.wire.in_flight(|mut all| {
         (&mut all).any(|(it, _)| it.shard == Some(shard) && it.payload.kind() == MessageKind::Vote)
     });
     // Then the candidates have lost to a wall, and not to each other.
     let has_leader = replicas.iter().any(|it| {
-        let is_working = || 2 * reached(shard, it.address.node, cluster) > voters_of(it);
+        let is_working = || is_majority(reached(shard, it.address.node, cluster), voters_of(it));
         it.raft
             .as_ref()
             .is_some_and(|raft| raft.role == Role::Leader && (raft.term == term || is_working()))
@@ -243,7 +245,7 @@ fn silent_majority(shard: ShardId, silence: Duration, cluster: &Cluster) -> Opti
             passes_votes(own, *node, shard, cluster) && passes_votes(*node, own, shard, cluster)
         };
         let reached: Nodes = silent.iter().map(|r| r.address.node).filter(is_reached).collect();
-        (2 * reached.len() > voters).then_some(reached)
+        is_majority(reached.len(), voters).then_some(reached)
     })
 }
 

@@ -7,6 +7,7 @@ use crate::stage::{Exchange, NoVote};
 use shardscope_core::event::{MergeFailure, PlacementStep, Refusal, Role};
 use shardscope_core::id::{ClientId, NodeId, ShardId};
 use shardscope_core::key::{Key, KeyRange};
+use shardscope_core::majority::is_majority;
 use shardscope_core::placement::{NodeState, RequestResult};
 use shardscope_core::raft::rows::min_replica_id;
 use shardscope_core::raft::types::Entry;
@@ -110,8 +111,8 @@ impl Background {
                 .filter_map(|it| Some((it.address.node.0, it.raft.as_ref()?.role)))
                 .collect();
             let has_majority = |side: &Vec<u16>| {
-                2 * roles.iter().filter(|it| side.contains(&it.0)).count()
-                    > usize::from(cluster.options.voters)
+                let here = roles.iter().filter(|it| side.contains(&it.0)).count();
+                is_majority(here, cluster.options.voters.into())
             };
             roles.iter().all(|it| it.1 != Role::Leader)
                 && cluster.connected_groups().iter().any(has_majority)

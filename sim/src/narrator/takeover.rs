@@ -10,6 +10,7 @@ use crate::cluster::Cluster;
 use crate::stage::log_of;
 use shardscope_core::event::{EntryKind, EventKind, Role};
 use shardscope_core::id::{NodeId, ShardId};
+use shardscope_core::majority::is_majority;
 use shardscope_core::raft::types::{Entry, EntryPayload, LogId};
 use shardscope_core::traffic::{Endpoint, MessageKind};
 
@@ -137,7 +138,7 @@ impl Takeovers {
         let own = log.iter().find(|it| it.log_id.leader_id.term == term)?;
         let majority = |entry| {
             flushed_voters(shard, entry, *node, cluster)
-                .filter(|(flushed, voters)| 2 * flushed > *voters)
+                .filter(|(flushed, voters)| is_majority(*flushed, *voters))
         };
         let (flushed, voters) =
             majority(old_entry.as_ref()?).filter(|_| majority(own).is_none())?;
@@ -153,6 +154,6 @@ fn old_entry(node: NodeId, shard: ShardId, term: u64, cluster: &Cluster) -> Opti
         matches!(entry.payload, EntryPayload::Normal(_))
             && entry.log_id.leader_id.term < term
             && flushed_voters(shard, entry, node, cluster)
-                .is_some_and(|(flushed, voters)| 2 * flushed <= voters)
+                .is_some_and(|(flushed, voters)| !is_majority(flushed, voters))
     })
 }

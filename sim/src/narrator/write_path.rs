@@ -6,6 +6,7 @@ use crate::cluster::Cluster;
 use crate::stage::{SEARCHED_ENTRIES, has_flushed_entry, log_of};
 use shardscope_core::event::{EventKind, Role};
 use shardscope_core::id::{NodeId, ShardId};
+use shardscope_core::majority::is_majority;
 use shardscope_core::raft::entry::Proposal;
 use shardscope_core::raft::types::{Entry, EntryPayload};
 use shardscope_core::traffic::{Endpoint, MessageKind};
@@ -52,7 +53,7 @@ impl WritePath {
             }
             (WriteStep::Copied(_), EventKind::MessageSent { reply: true, .. }) => {
                 match flushed_voters(*shard, entry, *leader, cluster)? {
-                    (flushed, voters) if 2 * flushed > voters => {
+                    (flushed, voters) if is_majority(flushed, voters) => {
                         WriteStep::Majority { flushed, voters }
                     }
                     (flushed, voters)

@@ -9,6 +9,7 @@ use std::time::Duration;
 use crate::cluster::Cluster;
 use shardscope_core::event::{EventKind, PlacementStep};
 use shardscope_core::id::{NodeId, ReplicaId, ShardId};
+use shardscope_core::majority::has_majority;
 use shardscope_core::placement::{OperatorRequest, voters_after};
 use shardscope_core::raft::log_store::LogStore;
 use shardscope_core::raft::rows;
@@ -87,7 +88,9 @@ pub(crate) fn shard_without_quorum(cluster: &Cluster, up: &[NodeId]) -> Option<S
             !has_quorum(membership, is_live)
                 || future_voters(**shard).any(|future_voters| {
                     let both: BTreeSet<NodeId> = now.union(&future_voters).copied().collect();
-                    !is_majority(up, &both) || !is_majority(up, &future_voters)
+                    ![both, future_voters]
+                        .iter()
+                        .all(|set| has_majority(set, |node| up.contains(node)))
                 })
         })
     };
@@ -121,10 +124,6 @@ fn ordered(cluster: &Cluster) -> Vec<(ShardId, BTreeSet<NodeId>)> {
 
 fn voters(membership: &Membership) -> BTreeSet<NodeId> {
     members(membership).into_iter().filter(|m| m.voter).map(|m| m.node).collect()
-}
-
-fn is_majority(up: &[NodeId], voters: &BTreeSet<NodeId>) -> bool {
-    voters.iter().filter(|node| up.contains(node)).count() * 2 > voters.len()
 }
 
 impl ShardMemberships {

@@ -6,6 +6,7 @@ use super::entries::log_of;
 use super::{Source, Subject};
 use crate::view::{ReplicaView, RoleView};
 use shardscope_core::id::{NodeId, ReplicaId, ShardId};
+use shardscope_core::majority::majority_of;
 use shardscope_core::raft::types::{Entry, EntryPayload, Membership};
 use shardscope_core::traffic::Traffic;
 
@@ -61,7 +62,7 @@ impl Source<'_> {
                     let counted = voters.filter(|it| counts(it)).map(|it| it.node).collect();
                     Quorum {
                         counted,
-                        needed: nodes.len() / 2 + 1,
+                        needed: majority_of(nodes.len()),
                         nodes,
                         claim: claim.into(),
                         is_of_old_term,

@@ -13,6 +13,7 @@ use litemap::LiteMap;
 use super::Availability;
 use crate::event::{Event, EventKind, MergeStep, PlacementStep};
 use crate::id::{NodeId, ShardId};
+use crate::majority::has_majority;
 use crate::runtime::Time;
 use crate::traffic::{LinkFaults, Traffic};
 use crate::view::{
@@ -200,7 +201,7 @@ impl Incidents {
             |node: &NodeId| self.last.iter().any(|i| i.stops_at(last.at) && i.fault.is_at(node.0));
         let is_stranded = |shard: &&ShardId| {
             let copies = || self.copies.keys().filter(|(of, _)| of == *shard).map(|(_, node)| node);
-            copies().filter(|node| is_stopped(node)).count() * 2 >= copies().count()
+            !has_majority(copies(), |node| !is_stopped(&node))
         };
         last.shards.iter().filter(is_stranded).copied().collect()
     }

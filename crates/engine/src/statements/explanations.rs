@@ -5,6 +5,7 @@
 use super::circumstances::emptied_nodes;
 use super::obstacle::{obstacle, own_trouble, replica_on};
 use super::wording::{FROZEN, UNCONFIRMED, leader_trouble, node_names, number, troubles, word};
+use crate::majority::majority_of;
 use crate::status::LEARNER_LAG_MAX;
 use crate::view::{
     ClientView, ExplanationView, Handover, Obstacle, ReplicaView, RoleView, ShardView, View,
@@ -135,7 +136,7 @@ fn uncommitted_entry(view: &View, shard: &ShardView) -> Option<ExplanationView> 
     if leader.last_log < index {
         return None;
     }
-    let quorum = voters.len() / 2 + 1;
+    let quorum = majority_of(voters.len());
     let mut confirmed = vec![format!("n{}", leader.node)];
     let mut missing = Vec::new();
     for other in voters.iter().filter(|node| **node != leader.node) {

@@ -1,5 +1,6 @@
 //! Finds out why a shard cannot be written. Headline and explanations use the same answer.
 
+use crate::majority::majority_of;
 use crate::traffic::MessageKind;
 use crate::view::{
     Availability, DiskFault, Fault, HANDOVER_MAX_NS, Handover, LinkView, MissingVoter, NodeStatus,
@@ -29,7 +30,7 @@ pub(super) fn obstacle(view: &View, shard: &ShardView) -> Option<Obstacle> {
     if shard.voters.is_empty() {
         return Some(Obstacle::NoLeader { failed: None, next: None });
     }
-    let needed = shard.voters.len() / 2 + 1;
+    let needed = majority_of(shard.voters.len());
     let can_lead = |node: u16| reached_by(view, shard, node, &ENTRIES).len() >= needed;
     if !shard.voters.iter().copied().any(can_lead) {
         return Some(missing_quorum(view, shard, needed));

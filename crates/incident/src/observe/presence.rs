@@ -14,6 +14,7 @@ use std::ops::Range;
 
 use openraft_recorder::{Content, QuorumAck, State, TICK};
 use shardscope_runtime::id::NodeId;
+use shardscope_runtime::majority::is_majority;
 use shardscope_runtime::traffic::MessageKind;
 
 use super::{Hindrances, Observation, Seen, witnesses};
@@ -80,7 +81,7 @@ impl Presence {
                 .filter(|node| presence.is_known(timeline, **node, at))
                 .count()
         };
-        let has_majority = |at: u64| 2 * known(at) > timeline.voters(at).len();
+        let has_majority = |at: u64| is_majority(known(at), timeline.voters(at).len());
         let is_blinding = |at: &u64| {
             has_majority(*at) && !has_majority(at + 1) || known(*at) > 0 && known(at + 1) == 0
         };

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use shardscope_core::id::{NodeId, ShardId};
 use shardscope_core::key::{Descriptor, Member};
+use shardscope_core::majority::{is_majority, majority_of};
 use shardscope_core::replica::ReplicaStatus;
 
 use super::{Answer, Answers};
@@ -52,9 +53,9 @@ impl ShardHealth {
         let is_frozen = |node| matches!(answers.get(&node), Some(Answer::Report(it)) if it.frozen.contains(shard));
         let obstacle = match leader {
             _ if (voters, working) == (1, 0) => Some("its only voter is unavailable".into()),
-            _ if 2 * working <= voters => Some(format!(
+            _ if !is_majority(working, voters) => Some(format!(
                 "it needs {} of its {voters} voters, and has {working}",
-                voters / 2 + 1
+                majority_of(voters)
             )),
             None => Some("it has no leader".into()),
             Some(it) if it.descriptor.as_ref().is_some_and(|own| own.range != descriptor.range) => {
@@ -80,7 +81,7 @@ impl ShardHealth {
             obstacle,
             lags,
             faults,
-            has_majority: 2 * working > voters,
+            has_majority: is_majority(working, voters),
             last_log,
         }
     }

@@ -8,6 +8,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use futures::future::LocalBoxFuture;
+use shardscope_core::majority::is_majority;
 use shardscope_core::traffic::Endpoint;
 use tokio::sync::{Mutex, watch};
 use tokio::time::{Instant, timeout};
@@ -130,7 +131,7 @@ impl Admission {
         }
         let votes = others.values().filter(|it| **it == other).count();
         let has_ally = others.values().any(|it| !self.own.get().conflicts_with(*it));
-        if 2 * votes > self.nodes && !has_ally {
+        if is_majority(votes, self.nodes) && !has_ally {
             self.outvoted_by.send_replace(Some(other));
         }
     }
@@ -142,7 +143,7 @@ impl Admission {
         let is_agreed = |candidate: &Identity| {
             let votes = others.values().filter(|other| !other.conflicts_with(*candidate)).count();
             !self.own.get().conflicts_with(*candidate)
-                && (2 * votes > self.nodes || has_waited && votes == others.len())
+                && (is_majority(votes, self.nodes) || has_waited && votes == others.len())
         };
         let agreed = others.values().copied().filter(is_agreed).max_by_key(|it| it.has_id());
         Ok(match agreed {

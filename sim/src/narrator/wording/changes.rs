@@ -8,6 +8,7 @@ use crate::stage::{Subject, Which};
 use shardscope_core::event::{EntryKind, MergeStep};
 use shardscope_core::id::{NodeId, ShardId};
 use shardscope_core::key::{Key, KeyRange};
+use shardscope_core::majority::majority_of;
 
 const PLACEMENT: &str = "Placement decides where shards live, like TiKV's PD. It gives the shard's leader one order at a time.";
 const APPLY: Call = ("RaftStateMachine::apply(entries)", "RaftStateMachine::apply");
@@ -145,7 +146,7 @@ pub(super) fn relocation(shard: ShardId, step: MoveStep) -> Sentence {
             format!("**Another entry** completes the change: one group of {voters} voters."),
             format!(
                 "The second entry ends the joint consensus. From now on, a write needs {} of the {voters} voters.",
-                voters / 2 + 1
+                majority_of(voters)
             ),
         )
         .with_names(MEMBERSHIP, "LeaveJoint")

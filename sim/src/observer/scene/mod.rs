@@ -48,6 +48,8 @@ pub struct SceneDetails {
     pub served: Option<(u64, u64)>,
     /// Where the nodes are; empty if all are in one site.
     pub sites: Vec<Site>,
+    /// The shards of which no majority of the voters is running. A joint configuration needs two majorities.
+    pub without_majority: Vec<u64>,
     /// The nodes that run no replica yet, because they are checking their disks.
     pub starting: Vec<u16>,
     /// The nodes that have met another history of the cluster, and serve nothing.
@@ -145,6 +147,7 @@ impl SceneDetails {
             replicas: Vec::new(),
             snapshots: Vec::new(),
             unabsorbed: Vec::new(),
+            without_majority: partition::without_majority(cluster, &shards),
             sides: partition::sides(cluster, &shards),
         };
         if shards.len() <= SHARDS_WITH_KEYS_MAX {
