@@ -231,21 +231,20 @@ export class Session {
    * @param {string} recording
    * @param {Opening | null} [opening] by default its bookmark, or else its end
    * @param {{ startOptions?: State['startOptions'], waits?: boolean }} [how]
-   * @returns {Promise<boolean>} whether the run is the recorded one, to its end
+   * @returns {Promise<string>} the engine that recorded it, if the run differs here; otherwise ''
    * @throws {Error} with the reason if it cannot be opened; the run then does not change
    */
   async openRecording(recording, opening = null, how = {}) {
     const { divergedNs } = await this.#replaceRun(how, 'openRecording', recording, opening);
-    if (divergedNs === null) return true;
+    if (divergedNs === null) return '';
     const { runId } = this.store.state;
-    const { build } = JSON.parse(await this.client.call('recording'));
-    const isOurs = recording.includes(JSON.stringify(build));
+    const [isOurs, engine] = await this.query('originOf', recording);
     const cause = isOurs
       ? 'This recording was changed after it was saved.'
       : 'Another build of ShardScope recorded this run.';
     const problem = `${cause} It is the same up to ${clock(divergedNs)}, and differs after that.`;
     if (runId === this.store.state.runId) this.store.set({ problem });
-    return false;
+    return engine;
   }
 
   /** Returns to the moment before the user's last command, on a new branch without it. */

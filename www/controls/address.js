@@ -4,7 +4,7 @@
 import { SPEEDS } from '../engine/pacing.js';
 import { savedRunOf } from '../saved-run.js';
 import { describeBookmark, openingOf, pack, readAddress, unpackRecording } from './links.js';
-import { engineOf, offerVersion } from './versions.js';
+import { offerVersion } from './versions.js';
 
 /** @import { Session } from '../session.js' */
 /** @import { Store } from '../state.js' */
@@ -46,8 +46,7 @@ export class Address {
     const [seed, shards] = [query.get('seed') ?? SEED, Number(query.get('shards'))];
     if (recording) {
       const text = await unpackRecording(recording);
-      const isSame = await session.openRecording(text, opening.at && opening);
-      engine = isSame ? '' : engineOf(text);
+      engine = await session.openRecording(text, opening.at && opening);
     } else if (script || file) {
       const { openLinkedScript } = await import('./script-links.js');
       await openLinkedScript(session, script, file, { seed, shards, opening });

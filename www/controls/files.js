@@ -8,7 +8,7 @@ import { readText } from '../text-file.js';
 import { pack } from './links.js';
 import { pictureOf } from './pictures.js';
 import { openScript } from './script-links.js';
-import { engineOf, offerVersion } from './versions.js';
+import { offerVersion } from './versions.js';
 
 /** @import { Session } from '../session.js' */
 /** @import { Store } from '../state.js' */
@@ -45,8 +45,7 @@ export function wireFiles(store, session, chooseAssertions) {
       const text = await readText(file);
       if (!text.trim()) throw new Error(`${file.name} is empty.`);
       if (!/^\s*[[{]/.test(text)) await openScript(session, text);
-      else if (!(await session.openRecording(text)))
-        offerVersion(store, engineOf(text), `#${await pack(text)}`);
+      else offerVersion(store, await session.openRecording(text), `#${await pack(text)}`);
       store.set({ notice: `Opened ${file.name}` });
     } catch (error) {
       store.set({ problem: sentenceOf(error) });

@@ -36,8 +36,7 @@ export class OwnGallery {
   /** Draws the gallery's group of user scenarios, if there are any. */
   async draw() {
     const scenarios = ownScenarios();
-    const hashes = await Promise.all(scenarios.map(({ script }) => scriptHash(script)));
-    const cards = scenarios.map((scenario, at) => this.#drawCard(scenario, at, hashes[at] ?? ''));
+    const cards = await Promise.all(scenarios.map((scenario, at) => this.#drawCard(scenario, at)));
     if (this.deleted) cards.splice(this.deleted.at, 0, this.#drawDeleted(this.deleted));
     return cards.length > 0
       ? html`<h3>Your own</h3><ul class="gallery own">${cards}</ul>`
@@ -47,9 +46,11 @@ export class OwnGallery {
   /**
    * @param {OwnScenario} scenario
    * @param {number} at
-   * @param {string} hash
    */
-  #drawCard({ title, script }, at, hash) {
+  async #drawCard({ title, script }, at) {
+    const hash = await scriptHash(script);
+    // A script with a mistake still gets its card, so that it can be changed.
+    const caption = await this.session.query('firstCaption', script).catch(() => '');
     const isCurrent = hash === `#script=${this.store.state.startOptions?.script}`;
     const run = (/** @type {Event} */ event) => {
       event.preventDefault();
@@ -68,7 +69,7 @@ export class OwnGallery {
         this.redraw();
       });
     return html`<li>
-      <a href=${hash} aria-current=${isCurrent ? 'true' : nothing} @click=${run}><b dir="auto">${title}</b><span dir="auto">${firstCaption(script)}</span></a>
+      <a href=${hash} aria-current=${isCurrent ? 'true' : nothing} @click=${run}><b dir="auto">${title}</b><span dir="auto">${caption.replaceAll('**', '')}</span></a>
       <p class="row"><button type="button" aria-label=${`Change ${title}`} @click=${edit}>Change</button><button type="button" aria-label=${`Delete ${title}`} @click=${remove}>Delete</button></p>
     </li>`;
   }
@@ -93,13 +94,4 @@ export class OwnGallery {
       this.store.set({ problem: sentenceOf(error) });
     }
   }
-}
-
-/**
- * The script's first caption; '' if it has none.
- * @param {string} script
- */
-function firstCaption(script) {
-  const [, text = ''] = /^[^#\n]*\bsay\b[\s:]*["“'](.+?)["”']\s*(?:#.*)?$/im.exec(script) ?? [];
-  return text.replaceAll('**', '');
 }

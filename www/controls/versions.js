@@ -4,15 +4,6 @@
 /** @import { Store } from '../state.js' */
 
 /**
- * The engine that a recording names; '' if none.
- * @param {string} recording
- */
-export function engineOf(recording) {
-  const [, engine = ''] = /"build":\s*"[^"]*\(([0-9a-f]{8})\)/.exec(recording) ?? [];
-  return engine;
-}
-
-/**
  * Offers to open a link in the version that made it, if this site has that version.
  * @param {Store} store
  * @param {string} engine of that version
@@ -21,7 +12,7 @@ export function engineOf(recording) {
 export function offerVersion(store, engine, link) {
   const { versions, problem } = store.state;
   const known = document.body.dataset.versions?.split(' ') ?? [];
-  if (engine === versions?.engine || !known.includes(engine)) return;
+  if (!engine || engine === versions?.engine || !known.includes(engine)) return;
   const text = problem || 'An earlier version of ShardScope made this link. This one may differ.';
   store.set({ problem: text, earlierVersion: { problem: text, address: `v/${engine}/${link}` } });
 }

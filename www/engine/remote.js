@@ -21,6 +21,8 @@ const RECORDED = 'This is a recording, so it cannot be changed.';
 /** The calls that do not involve the film, and are forwarded unchanged. */
 const CALLS = /** @type {const} */ ([
   'scriptTitle',
+  'firstCaption',
+  'originOf',
   'lineOfMistake',
   'changePlan',
   'experiments',

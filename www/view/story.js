@@ -204,8 +204,8 @@ export class Story {
     const [verdict, detail] = this.safety.children;
     if (!verdict || !detail) return;
     const passed = isRecorded() || failsLater ? 'No violation so far' : 'Safety holds';
-    // A lesson must not teach that a rule for progress is one for safety. Their properties begin with T.
-    const isStalled = commentary?.ruleOff && violation?.id.startsWith('T');
+    // A lesson must not teach that a rule for progress is one for safety.
+    const isStalled = commentary?.ruleOff && violation?.isAboutProgress;
     setText(verdict, holds ? passed : isStalled ? 'No progress' : 'Violation');
     const checked = isDetailed || failsLater ? counts : 'no committed data lost';
     const result = holds ? (isRecorded() ? 'equal entries, durable logs' : checked) : found;

@@ -373,6 +373,17 @@ macro_rules! declare_calls {
                 ScriptFile::parse(&text)?.script.title().unwrap_or_default().into()
             }
 
+            /// The first caption of a script; '' if it has none.
+            fn firstCaption(text: String) -> String {
+                ScriptFile::parse(&text)?.script.first_caption().unwrap_or_default().into()
+            }
+
+            /// Whether this build has made a recording, and the digest of the sources of the build that has.
+            fn originOf(text: String) -> (bool, String) {
+                let recording = Recording::from_text(&text)?;
+                (recording.is_of_this_build(), recording.source_digest().into())
+            }
+
             $($without_run)*
         }
     } };

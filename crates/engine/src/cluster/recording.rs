@@ -127,6 +127,12 @@ impl<O: RunOptions> Recording<O> {
         O::build()
     }
 
+    /// The digest of the sources of the build that made the recording. It stands in parentheses in that build's name.
+    #[must_use]
+    pub fn source_digest(&self) -> &str {
+        self.build.split(['(', ')']).nth(1).unwrap_or_default()
+    }
+
     /// Whether this build made the recording. A different build may replay it differently.
     #[must_use]
     pub fn is_of_this_build(&self) -> bool {

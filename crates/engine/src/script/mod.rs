@@ -162,6 +162,15 @@ impl Script {
         }
     }
 
+    /// The first caption, if the script has any.
+    #[must_use]
+    pub fn first_caption(&self) -> Option<&str> {
+        self.steps.iter().find_map(|step| match &step.command {
+            Some(Command::Say { text }) => Some(text.as_str()),
+            _ => None,
+        })
+    }
+
     /// Checks that a cluster with `nodes` nodes has all nodes that the script names.
     ///
     /// # Errors

@@ -410,6 +410,7 @@ impl SafetyView {
         let violation = violation.map(|found| ViolationView {
             id: found.id.into(),
             name: found.name.into(),
+            is_about_progress: found.is_about_progress(),
             text: found.text.clone(),
             event: EventView::from(&found.event),
         });
@@ -426,6 +427,8 @@ pub struct ViolationView {
     pub id: String,
     /// The property's name, such as `election safety`.
     pub name: String,
+    /// Whether it is a property of liveness. Otherwise it is one of safety.
+    pub is_about_progress: bool,
     /// What the checker found, in a sentence.
     pub text: String,
     /// The event at which it was found.

@@ -173,6 +173,14 @@ fn only_extend_log(rows: &[RowFact]) -> bool {
     })
 }
 
+impl Violation {
+    /// Whether the cluster has only failed to make progress. The ids of these properties begin with `T`.
+    #[must_use]
+    pub fn is_about_progress(&self) -> bool {
+        self.id.starts_with('T')
+    }
+}
+
 /// Describes a property.
 pub struct PropertyInfo {
     /// Its short id, as in `docs/verification.md`.

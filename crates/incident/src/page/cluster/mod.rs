@@ -202,6 +202,7 @@ impl<'a> Cluster<'a> {
             shard: None,
         };
         self.violation.get_or_insert(ViolationView {
+            is_about_progress: false,
             id: "Raft".into(),
             name: name.into(),
             text,
