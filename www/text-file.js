@@ -1,13 +1,15 @@
-// Reads text files in UTF-8 or UTF-16.
+// Reads text files.
 
 /**
- * Reads a text in UTF-8, or in UTF-16 with a byte-order mark, as Notepad and PowerShell save it.
+ * Reads a file in UTF-8, or in the encoding that its byte order mark names. `Blob.text()` would ignore that mark.
  * @param {Blob} file
+ * @returns {Promise<string>}
  */
-export async function readText(file) {
-  const bytes = new Uint8Array(await file.arrayBuffer());
-  const mark = bytes.slice(0, 2).join();
-  const encoding = { '255,254': 'utf-16le', '254,255': 'utf-16be' }[mark] ?? 'utf-8';
-  // A program that appends to a UTF-16 file may write an 8-bit line ending.
-  return new TextDecoder(encoding).decode(bytes).replace(/[\ufffd\u0a0d\u0d0a]$/, '');
+export function readText(file) {
+  return new Promise((resolve, reject) => {
+    const reader = new FileReader();
+    reader.onload = () => resolve(String(reader.result));
+    reader.onerror = () => reject(reader.error);
+    reader.readAsText(file);
+  });
 }

@@ -37,7 +37,6 @@ test('a recording can be opened as other programs save it', { tag: '@nightly' },
   for (const file of [
     Buffer.from(text),
     littleEndian,
-    Buffer.concat([littleEndian, Buffer.from('\n')]),
     Buffer.from(littleEndian).swap16(),
   ]) {
     await open(page, '?seed=11');

@@ -42,6 +42,14 @@ fn a_script_runs_from_a_file() {
 }
 
 #[test]
+fn a_file_in_an_unknown_encoding_is_refused() {
+    for file in [&b"phase 1\n# Gr\xf6\xdfe\n"[..], b"h\0e\0a\0l\0"] {
+        let (code, _, errors) = run(file, &[]);
+        assert!(code != Some(0) && errors.contains("save it as UTF-8"), "{errors}");
+    }
+}
+
+#[test]
 fn the_result_of_each_operation_in_a_script_is_printed_but_not_those_of_the_load() {
     let script =
         b"option write_percent = 0\nload on\nafter 100 ms write 7 42\nread 7\nscan 5 9\nwait 1 s";

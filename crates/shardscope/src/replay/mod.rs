@@ -11,7 +11,7 @@ use std::time::Duration;
 
 use clap::Args;
 use shardscope_engine::cluster::RunOptions as _;
-use shardscope_io::{harmless, read_text};
+use shardscope_io::{harmless, read_at_most};
 use shardscope_replay_study::{REPORT_SEEDS, ReplayStudy};
 use shardscope_sim::{
     Checkpoint, ComparedEvent, Difference, Event, Options, Recording, ReplayPlan, Report, Run,
@@ -156,9 +156,20 @@ fn is_recording(text: &str) -> bool {
     text.trim_start().starts_with(['{', '['])
 }
 
+/// Reads a file in UTF-8, or in the encoding that its byte order mark names.
+fn read_text(path: &Path) -> Result<String, String> {
+    /// The longest recording, in UTF-16.
+    const BYTES_MAX: u64 = 32 << 20;
+    let bytes = read_at_most(path, BYTES_MAX).map_err(|e| e.to_string())?;
+    match encoding_rs::UTF_8.decode(&bytes) {
+        (text, _, false) if !text.contains('\0') => Ok(text.into_owned()),
+        (_, encoding, _) => Err(format!("it is not text in {}: save it as UTF-8", encoding.name())),
+    }
+}
+
 /// Reads a recording, or runs a script and returns its recording and its plan. A `seed` replaces that of the script.
 fn read(path: &Path, seed: Option<u64>) -> Result<(Recording, Option<ReplayPlan>), String> {
-    let text = read_text(path).map_err(|e| e.to_string())?;
+    let text = read_text(path)?;
     if is_recording(&text) {
         let recording = Recording::from_text(&text).map_err(|e| e.to_string())?;
         return Ok((recording, None));
