@@ -154,7 +154,7 @@ fn check_health(session: &mut Session) -> Result<Check, Error> {
     if let Some(fault) = incidents.iter().find(|it| it.ended_ns.is_none()) {
         let text = match fault.node.filter(|_| matches!(fault.fault, Fault::Crash { .. })) {
             Some(node) => format!("n{node} is off. Switch it on first."),
-            None => format!("A fault is still active: {}. End it first.", fault.what),
+            None => format!("A fault is still active: {}. End it first.", fault.text),
         };
         return Ok(Check::new(false, text));
     }

@@ -84,7 +84,7 @@ fn result(session: &Session) -> (String, u64) {
     let ending =
         commentary.steps.iter().find(|it| it.topic == "won-back").expect("the story has ended");
     let rate = |phase: usize| view.phase.costs[phase - 1].operations_per_second;
-    (ending.caption.say.clone(), rate(4) * 100 / rate(1))
+    (ending.caption.text.clone(), rate(4) * 100 / rate(1))
 }
 
 #[test]
@@ -176,7 +176,7 @@ fn the_story_knows_that_the_new_shard_inherits_moved_replicas() {
     let session = play(&Options::default(), &format!("{script}; phase 4"));
     let steps = Simulation::narrated_view(&session, false).1.steps;
     let said: Vec<_> =
-        steps.iter().filter(|it| it.caption.phase > 2).map(|it| &it.caption.say).collect();
+        steps.iter().filter(|it| it.caption.phase > 2).map(|it| &it.caption.text).collect();
     assert!(said.len() > 6 && said.iter().all(|it| !it.contains("n1")), "{said:?}");
 }
 

@@ -52,7 +52,7 @@ fn play(name: &str, seed: u64) -> Played {
     Played {
         name: named,
         stops: stops
-            .map(|it| (it.id, it.told_ns.expect("told"), it.say.replace("**", "")))
+            .map(|it| (it.id, it.shown_ns.expect("told"), it.text.replace("**", "")))
             .collect(),
         events: simulation.log().trace().since(0, usize::MAX),
     }
@@ -261,6 +261,6 @@ fn a_fault_at_the_very_end_of_a_lesson_replaces_its_last_sentence() {
     session.submit(Command::Crash { node: NodeId(4) }).expect("it is up");
     let later = SeekTarget::Time(session.view(false).time_ns + 5 * SECOND_NS);
     session.advance(later, StopConditions::default(), || true).expect("accepted");
-    let headline = Simulation::commentary(&session).steps.pop().expect("a sentence").caption.say;
+    let headline = Simulation::commentary(&session).steps.pop().expect("a sentence").caption.text;
     assert!(headline.contains("cannot be written"), "{headline}");
 }

@@ -157,7 +157,7 @@ fn the_band_of_an_answered_write_is_on_the_entry_that_took_effect() {
         let mut class = Class::open(seed);
         class.give("separate groups=n1,n2; write 1 10; elect shard_a n4; wait 5 s");
         let headline = Simulation::commentary(&class.session).steps.pop().expect("there is one");
-        assert!(headline.caption.say.starts_with("Client 1 has written"), "{headline:?}");
+        assert!(headline.caption.text.starts_with("Client 1 has written"), "{headline:?}");
         assert_eq!(headline.focus.expect("it has a log").quorums[0].counted, [3, 4, 5]);
         class.assert_true(&format!("seed {seed}"));
     }

@@ -89,7 +89,7 @@ fn play_lesson(name: &str, seed: u64) -> Session {
 }
 
 fn last_sentence(session: &Session) -> String {
-    Simulation::commentary(session).steps.pop().expect("a sentence").caption.say
+    Simulation::commentary(session).steps.pop().expect("a sentence").caption.text
 }
 
 #[test]
@@ -128,7 +128,7 @@ fn stops_of(name: &str, seed: u64) -> Vec<(String, String)> {
     let stops = steps.into_iter().map(|step| {
         let at = SeekTarget::Time(step.holds_ns.expect("known") + 1);
         session.advance(at, StopConditions::default(), || true).expect("accepted");
-        assert_eq!(last_sentence(&session), step.caption.say, "{name}, seed {seed}");
+        assert_eq!(last_sentence(&session), step.caption.text, "{name}, seed {seed}");
         let (view, commentary) = Simulation::narrated_view(&session, false);
         let facts = commentary.client.map(|client| {
             let all = session.run().simulation().scene_details().replicas;
@@ -141,7 +141,7 @@ fn stops_of(name: &str, seed: u64) -> Vec<(String, String)> {
             format!("leaders have {values:?}, the client has {results:?}")
         });
         (
-            step.caption.say.replace("**", ""),
+            step.caption.text.replace("**", ""),
             format!("{}: {}", step.caption.id, facts.unwrap_or_default()),
         )
     });
@@ -255,13 +255,13 @@ fn the_timer_that_runs_out_first_on_the_stage_is_the_one_that_fires() {
         let steps = Simulation::commentary(&play_lesson("why-random", seed)).steps;
         let campaign = steps.iter().find(|it| it.caption.id == "campaign").expect("an election");
         let mut session = Session::new(&options("why-random", seed)).expect("valid");
-        let at = SeekTarget::Time(campaign.caption.told_ns.expect("known") - 10_000_000);
+        let at = SeekTarget::Time(campaign.caption.shown_ns.expect("known") - 10_000_000);
         session.advance(at, StopConditions::default(), || true).expect("accepted");
         let replicas = session.view(false).replicas;
         let timers = replicas.iter().filter_map(|it| Some((it.election_left_permille?, it.node)));
         let (left, node) = timers.min().expect("followers");
         assert!((1..10).contains(&left), "seed {seed}: {left}");
-        assert!(campaign.caption.say.starts_with(&format!("n{node}")), "seed {seed}");
+        assert!(campaign.caption.text.starts_with(&format!("n{node}")), "seed {seed}");
     }
 }
 
@@ -309,5 +309,5 @@ fn after_another_command_a_lesson_tells_only_what_is_true_in_any_run() {
     let steps = Simulation::commentary(&play(session)).steps;
     let own = steps.iter().filter(|it| matches!(it.topic, "lesson" | "verdict"));
     assert_eq!(own.map(|it| &*it.caption.id).collect::<Vec<_>>(), ["first"]);
-    assert!(steps.iter().any(|it| it.caption.say.starts_with("Key 3 is **20**")), "{steps:#?}");
+    assert!(steps.iter().any(|it| it.caption.text.starts_with("Key 3 is **20**")), "{steps:#?}");
 }

@@ -98,7 +98,7 @@ fn a_sentence_that_comes_too_early_is_found() {
         let story = Story::of_scenario(name, 7);
         let step = story.checker.told.iter().find(|it| it.topic == topic).expect(topic);
         let captions = story.session.view(false).captions;
-        let ns = captions.iter().find(|it| it.id == earlier).and_then(|it| it.told_ns);
+        let ns = captions.iter().find(|it| it.id == earlier).and_then(|it| it.shown_ns);
         let (mut session, mut checker) =
             (story.session.restarted().expect(name), StepChecker::default());
         checker.play(&mut session, ns.expect(earlier) + 1);

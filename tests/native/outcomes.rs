@@ -164,13 +164,13 @@ fn outcome_of(name: &str, options: &Options, script: Option<&str>) -> serde_json
     });
     let phases = outcome.phases.clone();
     let mark = |(_, id, label): &(&str, &str, &str)| {
-        let shown = last.captions.iter().find(|caption| caption.id == *id).and_then(|c| c.told_ns);
+        let shown = last.captions.iter().find(|caption| caption.id == *id).and_then(|c| c.shown_ns);
         json!([shown.expect(id) / 1_000_000, label])
     };
     let marks: Vec<_> = MARKS.iter().filter(|mark| mark.0 == name).map(mark).collect();
     json!({
         "marks": marks, "endMs": end, "keys": last.key_space.last, "found": found, "phases": phases,
-        "pieces": outcome.pieces(end), "figures": figures, "sleepingRanges": last.sleepers,
+        "pieces": outcome.pieces(end), "figures": figures, "sleepingRanges": last.sleeping_ranges,
     })
 }
 

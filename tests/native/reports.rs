@@ -99,9 +99,9 @@ fn reads_that_ask_a_majority_are_not_stale() {
 #[test]
 fn an_operator_stops_the_next_node_only_once_all_copies_have_caught_up() {
     let both = compare("learner", "waiting for all replicas");
-    assert_eq!(both.map(|replay| replay.outcome.is_over), [false, true]);
+    assert_eq!(both.map(|replay| replay.outcome.is_recovered), [false, true]);
     let patient = plan("rolling-restart").with_change("catch_up").expect("it fits");
-    let events = patient.replay(8).expect("it starts").happened;
+    let events = patient.replay(8).expect("it starts").events;
     assert_eq!(events.iter().filter(|event| event.text.ends_with("crashed")).count(), 3);
 }
 
@@ -137,7 +137,7 @@ fn a_shard_recovers_with_the_defaults_of_each_system() {
         let change: String = settings.iter().filter_map(line).collect();
         let plan = ReplayPlan::from_run(&crashed).with_change(&change).expect("they are in range");
         let outcome = plan.measure(7).expect("it starts").outcome;
-        assert!(outcome.is_over && outcome.violations == 0, "{system}: {outcome:?}");
+        assert!(outcome.is_recovered && outcome.violations == 0, "{system}: {outcome:?}");
         assert!(outage_ms.contains(&(outcome.outage_ns / 1_000_000)), "{system}: {outcome:?}");
     }
 }

@@ -48,7 +48,7 @@ fn sleeping(options: &Options) -> Simulation {
 /// How many replicas are asleep.
 fn asleep(simulation: &Simulation) -> usize {
     let view = simulation.view();
-    let summarized: u32 = view.nodes.iter().map(|node| node.sleepers).sum();
+    let summarized: u32 = view.nodes.iter().map(|node| node.sleeping_replicas).sum();
     view.replicas.iter().filter(|replica| replica.sleeps).count() + summarized as usize
 }
 
@@ -80,7 +80,8 @@ fn unused_shards_sleep_from_the_start() {
     let mut simulation = idle(&options);
     let ranges = |simulation: &Simulation| {
         let view = simulation.view();
-        let runs = view.sleepers.iter().map(|run| (run.first, run.last, run.shards)).collect();
+        let runs =
+            view.sleeping_ranges.iter().map(|run| (run.first, run.last, run.shards)).collect();
         let awake: Vec<u64> = view.shards.iter().map(|shard| shard.first).collect();
         (awake, runs)
     };

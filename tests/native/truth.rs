@@ -18,14 +18,17 @@ const SEEDS: [u64; 3] = [7, 8, 21];
 
 /// The headline without its markup, and its statement.
 fn headline(view: &View) -> (String, Option<&Statement>) {
-    let shown = view.captions.iter().filter(|caption| caption.told_ns.is_some());
-    let newest = shown.max_by_key(|caption| caption.told_ns).expect("there is a headline");
-    (newest.say.replace("**", ""), newest.statement.as_ref())
+    let shown = view.captions.iter().filter(|caption| caption.shown_ns.is_some());
+    let newest = shown.max_by_key(|caption| caption.shown_ns).expect("there is a headline");
+    (newest.text.replace("**", ""), newest.statement.as_ref())
 }
 
 /// The inspector's explanation of why a shard is not writable.
 fn why(view: &View) -> &str {
-    let why = view.whys.iter().find(|why| why.question == "Why is shard_a unavailable for writes?");
+    let why = view
+        .explanations
+        .iter()
+        .find(|why| why.question == "Why is shard_a unavailable for writes?");
     &why.expect("it is asked").answer
 }
 
@@ -132,7 +135,11 @@ fn a_replica_on_a_stuck_disk_keeps_its_data() {
     let view = runs.find(|run| !run.interruptions().iter().any(is_outage)).expect("brief").view();
     let replica = view.replicas.iter().find(|r| r.node == 1).expect("it is on the disk");
     assert!(replica.keys == 200 && replica.range == Some((1, 200)), "{replica:?}");
-    assert!(!view.whys.iter().any(|why| why.question.contains("Why may n1")), "{:?}", view.whys);
+    assert!(
+        !view.explanations.iter().any(|why| why.question.contains("Why may n1")),
+        "{:?}",
+        view.explanations
+    );
     assert_eq!(headline(&view).0, "The disk of n1 is stuck. Writes still succeed.");
 }
 
@@ -228,7 +235,7 @@ fn an_outage_has_one_definition() {
 fn an_outage_is_blamed_on_a_fault_that_can_have_caused_it() {
     let hit = |script: &str| -> Vec<(String, Option<(u64, u64)>)> {
         let view = run(&Options::seeded(7), script).view();
-        view.incidents.into_iter().map(|incident| (incident.what, incident.hit)).collect()
+        view.incidents.into_iter().map(|incident| (incident.text, incident.affected_keys)).collect()
     };
     let [placement, n1] = &hit("phase 1; crash_placement; crash n1; wait 3 s")[..] else {
         panic!("two faults");
@@ -321,7 +328,7 @@ fn a_replay_that_does_not_count_names_the_refused_command() {
     let plan = ReplayPlan::from_run(&run(&Options::seeded(7), "phase 1; crash n5; wait 100 ms"));
     let plan = ReplayPlan::from_text(&plan.to_text().replace("crash", "restart")).expect("valid");
     let outcome = plan.replay(8).expect("valid options");
-    let last = &outcome.happened.last().expect("there are events").text;
+    let last = &outcome.events.last().expect("there are events").text;
     assert!(outcome.is_refused && last.contains("restart n5"), "{last}");
 }
 

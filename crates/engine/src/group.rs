@@ -168,7 +168,7 @@ impl GroupHistory {
         let View { phase, scenario, captions, .. } = &mut view;
         add_own_captions(phase, scenario, captions, log.commands());
         set_headline(&mut view, &self.outages, &interruptions, Story::default());
-        view.whys = explanations(&view);
+        view.explanations = explanations(&view);
         view
     }
 

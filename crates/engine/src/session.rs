@@ -349,9 +349,9 @@ impl<C: SimulatedCluster> Session<C> {
         let Some(scenario) = run.options().scenario() else {
             return ScriptFile::with_options(run.options(), &writer.finish(""));
         };
-        for CaptionView { id, say, told_ns, .. } in run.view_with(false).captions {
-            if let Some(shown_ns) = told_ns.filter(|_| !id.starts_with(OWN_CAPTION)) {
-                writer.say(shown_ns, &say);
+        for CaptionView { id, text, shown_ns, .. } in run.view_with(false).captions {
+            if let Some(shown_ns) = shown_ns.filter(|_| !id.starts_with(OWN_CAPTION)) {
+                writer.say(shown_ns, &text);
             }
         }
         ScriptFile::with_options(run.options(), &writer.finish(&scenario.title))

@@ -408,7 +408,7 @@ fn replays_with_other_seeds_have_other_outages() {
     ));
 
     let replays: Vec<_> = (8..16).map(|seed| plan.replay(seed).expect("valid options")).collect();
-    assert!(replays.iter().all(|replay| !replay.is_refused && replay.is_over));
+    assert!(replays.iter().all(|replay| !replay.is_refused && replay.is_recovered));
     let mut outages: Vec<u64> = replays.iter().map(|replay| replay.outage_ns).collect();
     outages.dedup();
     assert!(outages.len() > 4, "{outages:?}");

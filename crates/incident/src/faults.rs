@@ -76,14 +76,14 @@ fn view(
     elected.sort_unstable();
     elected.dedup();
     IncidentView {
-        what,
+        text: what,
         node: fault.node(),
         fault,
         at_ns: period.from,
         ended_ns: period.to,
-        hit: (!caused.is_empty()).then_some((ALL.start.0, ALL.last().0)),
-        noticed_ns: None,
-        recovered_ns: last.map(|ns| ns.saturating_sub(period.from)),
+        affected_keys: (!caused.is_empty()).then_some((ALL.start.0, ALL.last().0)),
+        noticed_after_ns: None,
+        recovered_after_ns: last.map(|ns| ns.saturating_sub(period.from)),
         outage_ns: caused
             .iter()
             .map(|outage| outage.period.length(0))

@@ -170,7 +170,7 @@ impl ReplayStudy {
             text += &format!("{refused} seeds do not count: a command was refused\n");
         }
         let outage = length(self.original.outage_ns);
-        text += &match self.original.is_over {
+        text += &match self.original.is_recovered {
             true => format!("this run: longest outage {outage}\n"),
             false => format!("this run: an outage has lasted {outage} at the end\n"),
         };
@@ -206,7 +206,7 @@ impl ReplayStudy {
         let mut decided = DecisionSearch::new(question, known_ns);
         while decided.point_of_no_return_ns().is_none() {
             let replays = decided.next_requests().into_iter().flat_map(|request| {
-                (request.first_salt..request.first_salt + request.count)
+                (request.first_seed_offset..request.first_seed_offset + request.count)
                     .map(move |number| (request.at_ns, number))
             });
             let replays: Vec<Replay> = replays.collect();
@@ -413,7 +413,7 @@ fn summary(name: &str, outcomes: &[ReplayOutcome]) -> String {
     if counted == 0 {
         return format!("{name}: no seed counts\n");
     }
-    let open = outcomes.iter().filter(|outcome| !outcome.is_over && !outcome.is_refused);
+    let open = outcomes.iter().filter(|outcome| !outcome.is_recovered && !outcome.is_refused);
     let open = open.map(|outcome| outcome.outage_ns).min().map(|ns| seconds(ns, 0));
     let time = |ns: Option<u64>| match (ns, &open) {
         (Some(ns), _) => length(ns),

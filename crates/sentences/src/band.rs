@@ -46,7 +46,7 @@ pub(crate) fn fault(commentary: &Commentary, ledger: &Ledger) -> Option<String> 
         ),
         (is_committed != Some(false) || band.is_replaced, "its entry can never be committed"),
         (
-            !headline.caption.say.contains("has written")
+            !headline.caption.text.contains("has written")
                 || entry.is_some_and(|(index, _)| Some(index) == ledger.last_answered_index)
                     && is_committed == Some(true),
             "it is not on the entry that the sentence is about",

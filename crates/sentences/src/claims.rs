@@ -150,16 +150,16 @@ impl Claims<'_> {
     }
 
     fn check_headline(&mut self) {
-        let shown = self.view.captions.iter().filter(|caption| caption.told_ns.is_some());
-        let Some(headline) = shown.max_by_key(|caption| caption.told_ns).cloned() else { return };
-        for text in [&headline.say, &headline.more] {
+        let shown = self.view.captions.iter().filter(|caption| caption.shown_ns.is_some());
+        let Some(headline) = shown.max_by_key(|caption| caption.shown_ns).cloned() else { return };
+        for text in [&headline.text, &headline.details] {
             self.expect(!text.contains(['{', '}']), || format!("a placeholder is left: {text}"));
         }
-        let CaptionView { say, more, statement, .. } = headline;
+        let CaptionView { text, details, statement, .. } = headline;
         let Some(statement) = statement else { return };
-        self.check_words(&say.replace("**", ""));
-        self.check_words(&more);
-        self.check_statement(&statement, &say);
+        self.check_words(&text.replace("**", ""));
+        self.check_words(&details);
+        self.check_statement(&statement, &text);
     }
 
     fn is_writable(&self, keys: &[(u64, u64)]) -> bool {
@@ -169,7 +169,7 @@ impl Claims<'_> {
         keys.iter().any(|(first, last)| has(*first) || has(*last))
     }
 
-    fn check_statement(&mut self, statement: &Statement, say: &str) {
+    fn check_statement(&mut self, statement: &Statement, text: &str) {
         let view = self.view;
         // A split or a leader transfer may be under way.
         let all_writable = view
@@ -179,40 +179,40 @@ impl Claims<'_> {
         match statement {
             Statement::AllDown => {
                 let down = view.nodes.iter().all(|node| self.ledger.facts(node.id).is_down);
-                self.expect(down, || say.into());
+                self.expect(down, || text.into());
             }
             Statement::NotWritable { keys, others, obstacle } => {
                 let mut named = [&keys[..], others].concat();
                 named.sort_unstable();
                 let is_writable = self.is_writable(&named);
-                self.expect(!is_writable, || format!("{say}: some of these keys can be written"));
+                self.expect(!is_writable, || format!("{text}: some of these keys can be written"));
                 let missing =
                     view.shards.iter().filter(|s| s.availability != Availability::Writable);
                 let is_named =
                     |key: u64| named.iter().any(|(first, last)| (*first..=*last).contains(&key));
                 let left_out = missing.filter(|s| !is_named(s.first) || !is_named(s.last)).count();
                 self.expect(left_out == 0, || {
-                    format!("{say}: other keys cannot be written either")
+                    format!("{text}: other keys cannot be written either")
                 });
-                self.check_obstacle(obstacle, keys[0].0, say);
+                self.check_obstacle(obstacle, keys[0].0, text);
             }
             Statement::NoClients { node } => {
                 let is_hidden =
                     self.ledger.facts(*node).is_hidden && self.ledger.leads(*node, None);
-                self.expect(is_hidden, || say.into());
+                self.expect(is_hidden, || text.into());
             }
             Statement::WasNotWritable { leaders, .. } => {
-                self.expect(all_writable, || format!("{say}: some keys cannot be written now"));
+                self.expect(all_writable, || format!("{text}: some keys cannot be written now"));
                 let leads = leaders.iter().all(|node| self.ledger.leads(*node, None));
-                self.expect(leads, || format!("{say}: it leads nothing"));
+                self.expect(leads, || format!("{text}: it leads nothing"));
             }
             Statement::Harmless { .. } | Statement::Over { .. } => {
-                self.expect(all_writable, || format!("{say}: some keys cannot be written"));
+                self.expect(all_writable, || format!("{text}: some keys cannot be written"));
             }
             Statement::Idle => {
                 let recent = self.ledger.answered.last().map_or(0, |a| a.to.as_nanos());
                 let is_idle = recent == 0 || recent + SECOND_NS < view.time_ns;
-                self.expect(is_idle, || say.into());
+                self.expect(is_idle, || text.into());
             }
             Statement::Leaders { nodes, .. } => {
                 let leaders: BTreeSet<u16> = view
@@ -225,51 +225,51 @@ impl Claims<'_> {
                         })
                     })
                     .collect();
-                self.expect(leaders.iter().eq(nodes), || format!("{say}: {leaders:?} lead"));
-                self.expect(all_writable, || format!("{say}: some keys cannot be written"));
+                self.expect(leaders.iter().eq(nodes), || format!("{text}: {leaders:?} lead"));
+                self.expect(all_writable, || format!("{text}: some keys cannot be written"));
             }
         }
     }
 
-    fn check_obstacle(&mut self, obstacle: &Obstacle, key: u64, say: &str) {
+    fn check_obstacle(&mut self, obstacle: &Obstacle, key: u64, text: &str) {
         let shard = self.view.shards.iter().find(|s| (s.first..=s.last).contains(&key));
         let Some(shard) = shard else { return };
         match obstacle {
             Obstacle::NoQuorum { left, missing, needed } => {
                 let quorum = shard.voters.len() / 2 + 1;
-                self.expect(*needed == quorum && left.len() < quorum, || format!("{say}: quorum"));
+                self.expect(*needed == quorum && left.len() < quorum, || format!("{text}: quorum"));
                 let electable = shard.voters.iter().find(|node| self.reaches_quorum(**node, shard));
                 self.expect(electable.is_none(), || {
-                    format!("{say}: n{electable:?} reaches a quorum")
+                    format!("{text}: n{electable:?} reaches a quorum")
                 });
                 for voter in missing {
-                    self.check_trouble(*voter, left, shard.id, say);
+                    self.check_trouble(*voter, left, shard.id, text);
                 }
                 for node in left {
                     let facts = self.ledger.facts(*node);
                     self.expect(
                         facts == NodeFacts { is_hidden: facts.is_hidden, ..Default::default() },
-                        || format!("{say}: n{node} is {facts:?}"),
+                        || format!("{text}: n{node} is {facts:?}"),
                     );
                 }
             }
             Obstacle::StuckLeader { leader } => {
                 let leads = self.ledger.leads(leader.node, Some(shard.id));
-                self.expect(leads, || format!("{say}: it does not lead"));
-                self.check_trouble(*leader, &shard.voters, shard.id, say);
+                self.expect(leads, || format!("{text}: it does not lead"));
+                self.check_trouble(*leader, &shard.voters, shard.id, text);
                 let is_wrong = leader.trouble == Trouble::Unreachable
                     && self.reaches_quorum(leader.node, shard);
-                self.expect(!is_wrong, || format!("{say}: it reaches a quorum"));
+                self.expect(!is_wrong, || format!("{text}: it reaches a quorum"));
             }
             Obstacle::Campaign { node, term } => {
                 let role = self.ledger.role(*node, shard.id);
                 // Events name the term on the disk, which may not have stored the new one yet.
                 let campaigns = matches!(role, Some((Role::Candidate, stored)) if stored <= *term);
-                self.expect(campaigns, || format!("{say}: {role:?}"));
+                self.expect(campaigns, || format!("{text}: {role:?}"));
             }
             Obstacle::UnconfirmedLeader { node } => {
                 let leads = self.ledger.leads(*node, Some(shard.id));
-                self.expect(leads, || format!("{say}: it does not lead"));
+                self.expect(leads, || format!("{text}: it does not lead"));
             }
             Obstacle::NoLeader { failed, next } => {
                 let is_near = |node: u16| {
@@ -280,12 +280,12 @@ impl Claims<'_> {
                         .count()
                 };
                 let can_win = next.is_none_or(|node| 2 * is_near(node) > shard.voters.len());
-                self.expect(can_win, || format!("{say}: n{next:?} cannot win an election"));
+                self.expect(can_win, || format!("{text}: n{next:?} cannot win an election"));
                 let leader = shard.voters.iter().find(|node| {
                     self.ledger.leads(**node, Some(shard.id))
                         && !self.ledger.facts(**node).is_paused
                 });
-                self.expect(leader.is_none(), || format!("{say}: n{leader:?} leads"));
+                self.expect(leader.is_none(), || format!("{text}: n{leader:?} leads"));
                 let has_data = |node: u16| {
                     self.view.replicas.iter().any(|r| (r.shard, r.node) == (shard.id, node))
                 };
@@ -294,7 +294,7 @@ impl Claims<'_> {
                         && !self.ledger.has_stuck_snapshot(node, shard.id);
                     is_well && has_data(node) && !self.ledger.is_cut_off(node)
                 });
-                self.expect(!works, || format!("{say}: the old leader n{failed:?} works"));
+                self.expect(!works, || format!("{text}: the old leader n{failed:?} works"));
             }
             Obstacle::Handover { .. } | Obstacle::JointConfiguration { .. } => {}
         }
@@ -315,7 +315,7 @@ impl Claims<'_> {
         works(node) && 2 * shard.voters.iter().filter(is_reached).count() > shard.voters.len()
     }
 
-    fn check_trouble(&mut self, voter: MissingVoter, left: &[u16], shard: u64, say: &str) {
+    fn check_trouble(&mut self, voter: MissingVoter, left: &[u16], shard: u64, text: &str) {
         let facts = self.ledger.facts(voter.node);
         let is_true = match voter.trouble {
             Trouble::Down => facts.is_down,
@@ -330,11 +330,11 @@ impl Claims<'_> {
             Trouble::ApplyStuck => !facts.is_down,
             Trouble::SnapshotStuck => self.ledger.has_stuck_snapshot(voter.node, shard),
         };
-        self.expect(is_true, || format!("{say}: n{} is not {:?}", voter.node, voter.trouble));
+        self.expect(is_true, || format!("{text}: n{} is not {:?}", voter.node, voter.trouble));
     }
 
     fn check_explanations(&mut self) {
-        for why in &self.view.whys {
+        for why in &self.view.explanations {
             // What a client was told may be out of date.
             if why.kind != "client" {
                 self.check_words(&why.answer);
@@ -347,9 +347,9 @@ impl Claims<'_> {
             let can_stop_writes =
                 !matches!(incident.fault, Fault::PlacementDown | Fault::NoPlacement { .. })
                     || self.ledger.awaited_placement(Time::from_nanos(incident.at_ns));
-            let has_effect = incident.hit.is_some();
+            let has_effect = incident.affected_keys.is_some();
             self.expect(can_stop_writes || !has_effect, || {
-                format!("{} stops writes", incident.what)
+                format!("{} stops writes", incident.text)
             });
         }
     }
@@ -383,7 +383,7 @@ impl Claims<'_> {
                 _ => continue,
             };
             self.expect(lasts == incident.ended_ns.is_none(), || {
-                format!("{} has ended at {:?}", incident.what, incident.ended_ns)
+                format!("{} has ended at {:?}", incident.text, incident.ended_ns)
             });
         }
     }

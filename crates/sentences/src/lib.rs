@@ -172,7 +172,7 @@ mod tests {
             |view| view.nodes[0].status = NodeStatus::Up,
             |view| view.shards[0].leader = Some(4),
             |view| view.shards[0].latency_ns += 1,
-            |view| view.captions.iter_mut().for_each(|caption| caption.say += " n3 is down."),
+            |view| view.captions.iter_mut().for_each(|caption| caption.text += " n3 is down."),
         ];
         for (number, change) in changes.into_iter().enumerate() {
             let check = check_changed_views(&crash(), 10, change);

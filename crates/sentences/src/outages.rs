@@ -93,9 +93,9 @@ impl<'a> Outages<'a> {
             };
             self.expect(is_right, || format!("{shard:?}"));
         }
-        let shown = view.captions.iter().filter(|caption| caption.told_ns.is_some());
-        let Some(headline) = shown.max_by_key(|caption| caption.told_ns) else { return };
-        let say = headline.say.replace("**", "");
+        let shown = view.captions.iter().filter(|caption| caption.shown_ns.is_some());
+        let Some(headline) = shown.max_by_key(|caption| caption.shown_ns) else { return };
+        let say = headline.text.replace("**", "");
         let open: Vec<Gap> = self.gaps.iter().copied().filter(|gap| gap.to_ns.is_none()).collect();
         match &headline.statement {
             Some(Statement::NotWritable { keys, others, .. }) => {
@@ -183,8 +183,8 @@ impl<'a> Outages<'a> {
             inferred.map(|one| one.lasted_ns(run.time().as_nanos())).fold(ns, u64::max)
         };
         let is_right = match self.longest_ns(&open) {
-            Some(ns) => (replay.is_over, replay.outage_ns) == (false, at_least(ns, true)),
-            None => !replay.is_over || replay.outage_ns == at_least(longest_ns, false),
+            Some(ns) => (replay.is_recovered, replay.outage_ns) == (false, at_least(ns, true)),
+            None => !replay.is_recovered || replay.outage_ns == at_least(longest_ns, false),
         };
         self.expect(is_right, || format!("Futures have {} ns", replay.outage_ns));
         let summary = run.summary();

@@ -95,7 +95,7 @@ impl StepChecker {
             }
             let told = ToldStep {
                 topic: step.topic,
-                text: step.caption.say.replace("**", ""),
+                text: step.caption.text.replace("**", ""),
                 phase: step.caption.phase,
                 is_headline: steps.last() == Some(step),
                 shard: step.shard,
@@ -127,13 +127,13 @@ impl StepChecker {
 
     fn check_headline(&mut self, commentary: &Commentary, run: &Simulation) {
         let Some(headline) = commentary.steps.last() else { return };
-        let (ledger, text) = (&self.ledger, headline.caption.say.replace("**", ""));
+        let (ledger, text) = (&self.ledger, headline.caption.text.replace("**", ""));
         let named: BTreeSet<u16> = nodes_in(&text).collect();
         let names_leaders = matches!(headline.topic, "hot" | "two-shards" | "won-back");
         let leaders = ledger.leaders();
         let is_outdated = names_leaders && !named.is_empty() && named != leaders;
         let has_figures = matches!(headline.topic, "moved" | "leads")
-            && headline.holds_ns > headline.caption.told_ns
+            && headline.holds_ns > headline.caption.shown_ns
             && headline.holds_ns <= Some(run.time().as_nanos())
             && run.scene_details().performance_before.is_some();
         let faults = [
@@ -262,7 +262,7 @@ impl Claim<'_> {
             }
             "won-back" if self.text.contains("hot spot moves") => {
                 let served = self.run.operations(1_000_000_000).operations;
-                let mut keys: Vec<_> = served.iter().map(|it| (it.begun_ns, it.key)).collect();
+                let mut keys: Vec<_> = served.iter().map(|it| (it.started_ns, it.key)).collect();
                 keys.sort_unstable();
                 // They may have begun again.
                 keys.windows(2).filter(|it| it[1].1 < it[0].1).count() <= 1
@@ -363,7 +363,7 @@ impl Claim<'_> {
                 // A view has only the first few clients.
                 let shown = view.clients.iter().find(|it| it.id == numbers[0]);
                 let is_repair = |it: &EventKind| matches!(it, EventKind::RouteRepaired { client, .. } if client.0 == numbers[0]);
-                self.events_now().any(is_repair) && shown.is_none_or(|it| !it.setback.is_empty())
+                self.events_now().any(is_repair) && shown.is_none_or(|it| !it.last_error.is_empty())
             }
             "benefit" if text.starts_with("Throughput") => {
                 numbers[1] == view.shards.iter().map(|it| u64::from(it.ops_per_second)).sum::<u64>()
@@ -620,9 +620,9 @@ fn is_member(shard: &ShardView, node: u16) -> bool {
 }
 
 /// Whether a caption is short, marks its important words, and has an explanation.
-fn is_well_formed(CaptionView { say, more, .. }: &CaptionView) -> bool {
-    say.replace("**", "").chars().count() <= SENTENCE_MAX
-        && say.ends_with(['.', '?'])
-        && say.matches("**").count() >= 2
-        && more.ends_with('.')
+fn is_well_formed(CaptionView { text, details, .. }: &CaptionView) -> bool {
+    text.replace("**", "").chars().count() <= SENTENCE_MAX
+        && text.ends_with(['.', '?'])
+        && text.matches("**").count() >= 2
+        && details.ends_with('.')
 }

@@ -161,14 +161,14 @@ impl Narrator {
 
         let is_shown = |line: &Line| {
             let from = context.goal.as_ref().map_or(Some(Time::ZERO), |goal| goal.own_from);
-            from.is_some_and(|from| line.caption.told_ns >= Some(from.as_nanos()))
+            from.is_some_and(|from| line.caption.shown_ns >= Some(from.as_nanos()))
         };
         let earlier = context
             .goal
             .iter()
             .map(Goal::line)
             .chain(captions.into_iter().chain(steps).filter(is_shown));
-        let headline_ns = headline.as_ref().and_then(|it| it.caption.told_ns);
+        let headline_ns = headline.as_ref().and_then(|it| it.caption.shown_ns);
         let all = earlier.filter(|it| Some(&it.caption.id) != id.as_ref()).chain(headline);
         let requests = self.requests.history();
         let lesson = self.lesson_past.as_ref().filter(|_| requests.is_some());
@@ -178,7 +178,7 @@ impl Narrator {
                 .told
                 .as_ref()
                 .map_or_else(|| subject_of(&line.caption, view), ToldStep::subject);
-            (line.caption.told_ns == headline_ns)
+            (line.caption.shown_ns == headline_ns)
                 .then(|| subject.focus(entries, lesson, cluster, view))?
         };
         let prediction = self.outline.as_ref().and_then(Outline::prediction);
@@ -236,7 +236,7 @@ impl Line {
             is_listed: told.is_none_or(|told| told.part != Part::Unlisted),
             shard: sentence.and_then(|it| it.shard).map(|shard| shard.0),
             nodes: sentence.iter().flat_map(|it| it.nodes.iter()).map(|it| it.0).collect(),
-            holds_ns: told.map_or(self.caption.told_ns, |told| told.holds_at.map(Time::as_nanos)),
+            holds_ns: told.map_or(self.caption.shown_ns, |told| told.holds_at.map(Time::as_nanos)),
             awaits_reader: false,
             focus,
             why: None,

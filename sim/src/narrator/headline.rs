@@ -81,7 +81,7 @@ impl Narrator {
         let is_recent = holds_timers
             || now <= at + HEADLINE_MAX
             || part == Part::Waiting && self.elections.is_under_way();
-        let newest_ns = newest.and_then(|it| it.caption.told_ns);
+        let newest_ns = newest.and_then(|it| it.caption.shown_ns);
         is_recent && newest_ns.is_none_or(|ns| ns + u64::from(self.is_overtaken) <= at.as_nanos())
     }
 }

@@ -69,9 +69,9 @@ impl Simulation {
             let ClientActivity { pending, attempts, .. } = client.activity();
             let PendingOperation { serial, key, operation, since } = pending?;
             let target = invoked.get(&client.id()).and_then(|invocation| invocation.target);
-            let begun_ns = Some(since.as_nanos());
+            let started_ns = Some(since.as_nanos());
             let view = pending_view((client.id(), serial), key, operation, target);
-            Some(OperationView { begun_ns, attempts, ..view })
+            Some(OperationView { started_ns, attempts, ..view })
         });
         let mut operations: Vec<OperationView> = completed.into_iter().chain(pending).collect();
         operations.sort_by_key(|operation| (operation.client, operation.serial));
@@ -98,12 +98,12 @@ fn pending_view(
         is_write: operation.is_write(),
         shard: target.map(|(shard, _)| shard.0),
         node: target.map(|(_, node)| node.0),
-        begun_ns: None,
+        started_ns: None,
         ended_ns: None,
         completed: None,
         fate: OperationStatus::Waiting,
         attempts: 0,
-        wrong: None,
+        violation: None,
         contradicts: None,
     }
 }
@@ -140,7 +140,7 @@ fn completed_view(event: &Event, invocation: Invocation) -> Option<OperationView
     };
     Some(OperationView {
         text: describe_operation(key, operation) + &answer.map(describe_answer).unwrap_or_default(),
-        begun_ns: invocation.at.map(Time::as_nanos),
+        started_ns: invocation.at.map(Time::as_nanos),
         ended_ns: Some(event.time.as_nanos()),
         completed: Some(event.seq),
         fate,
@@ -166,8 +166,8 @@ fn mark_violation(violation: &Violation, operations: &mut [OperationView]) {
         None => format!("{}.", violation.text),
     };
     let operation = &mut operations[wrong];
-    if operation.wrong.is_none() {
-        (operation.wrong, operation.contradicts) = (Some(sentence), other);
+    if operation.violation.is_none() {
+        (operation.violation, operation.contradicts) = (Some(sentence), other);
     }
 }
 
@@ -227,7 +227,7 @@ mod tests {
         assert!(
             seen.operations.iter().all(|o| (o.shard, o.fate) == (Some(1), OperationStatus::Done))
         );
-        let is_one_at_a_time = seen.operations.is_sorted_by(|a, b| a.ended_ns <= b.begun_ns);
+        let is_one_at_a_time = seen.operations.is_sorted_by(|a, b| a.ended_ns <= b.started_ns);
         assert!(is_one_at_a_time);
     }
 
@@ -240,7 +240,7 @@ mod tests {
         let operations = |run: &Simulation| run.operations(SECOND_NS).operations;
         let waiting = operations(&run);
         assert_eq!((waiting.len(), waiting[0].fate), (1, OperationStatus::Waiting), "{waiting:?}");
-        let since = waiting[0].begun_ns.expect("the client knows when it started");
+        let since = waiting[0].started_ns.expect("the client knows when it started");
         assert!(run.time().as_nanos() - since > 19 * SECOND_NS);
         run.run_until(crate::Condition::NextCommit, LIMIT).expect("the client gives up");
         let ended = operations(&run);
@@ -273,12 +273,13 @@ mod tests {
             let mut run = run(&scenario.options(seed), scenario.script);
             run.advance(Duration::from_secs(1), Budget::UNBOUNDED);
             let seen = run.operations(10 * SECOND_NS).operations;
-            let wrong: Vec<&OperationView> = seen.iter().filter(|o| o.wrong.is_some()).collect();
+            let wrong: Vec<&OperationView> =
+                seen.iter().filter(|o| o.violation.is_some()).collect();
             assert_eq!(wrong.len(), 1, "{seen:?}");
             assert_eq!(wrong[0].text, "read 42: 1");
             let text =
                 "A stale value: client 1 completed \"write 42 = 2\" before this operation began.";
-            assert_eq!(wrong[0].wrong.as_deref(), Some(text));
+            assert_eq!(wrong[0].violation.as_deref(), Some(text));
             let other = seen.iter().find(|o| Some((o.client, o.serial)) == wrong[0].contradicts);
             assert_eq!(other.map(|o| o.text.as_str()), Some("write 42 = 2"));
             let causes = run.causes_of(wrong[0].completed.expect("the read completed"));

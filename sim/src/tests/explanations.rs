@@ -15,8 +15,8 @@ fn after(script: &str) -> View {
 }
 
 fn answer<'a>(view: &'a View, question: &str) -> &'a str {
-    let found = view.whys.iter().find(|why| why.question == question);
-    let asked: Vec<&String> = view.whys.iter().map(|why| &why.question).collect();
+    let found = view.explanations.iter().find(|why| why.question == question);
+    let asked: Vec<&String> = view.explanations.iter().map(|why| &why.question).collect();
     &found.unwrap_or_else(|| panic!("not asked: {question}, but {asked:?}")).answer
 }
 
@@ -61,7 +61,7 @@ fn a_refused_read_names_both_versions() {
     let mut said = None;
     for _ in 0..400 {
         let view = simulation.view();
-        let about = view.whys.into_iter().find(|why| why.kind == "client");
+        let about = view.explanations.into_iter().find(|why| why.kind == "client");
         said = said.or(about.map(|why| why.answer));
         simulation.step();
     }
@@ -75,5 +75,5 @@ fn a_refused_read_names_both_versions() {
 #[test]
 fn an_idle_cluster_has_nothing_to_explain() {
     let view = after("phase 1\nload off\nwait 500 ms");
-    assert_eq!(view.whys, []);
+    assert_eq!(view.explanations, []);
 }

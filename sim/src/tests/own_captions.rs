@@ -13,8 +13,8 @@ const SCRIPT: &str = "title \"A short crash\"\nphase 1\nsay \"n1 leads\"\nafter 
 fn shown(session: &Session) -> (String, String) {
     let view = session.view(false);
     let title = view.scenario.map_or_else(String::new, |scenario| scenario.title);
-    let caption = view.captions.iter().rfind(|caption| caption.told_ns.is_some());
-    (title, caption.map_or_else(String::new, |caption| caption.say.clone()))
+    let caption = view.captions.iter().rfind(|caption| caption.shown_ns.is_some());
+    (title, caption.map_or_else(String::new, |caption| caption.text.clone()))
 }
 
 fn pair(title: &str, caption: &str) -> (String, String) {

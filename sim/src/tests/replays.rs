@@ -52,7 +52,7 @@ fn a_replay_with_another_seed_keeps_the_delays_between_commands() {
         let end = end.expect("two phases are complete").time;
         assert_eq!(replay.time().since(end), Duration::from_millis(200), "seed {seed}");
         let outcome = plan.replay(seed).expect("the options are valid");
-        let is_normal = outcome.is_over && !outcome.is_refused && outcome.violations == 0;
+        let is_normal = outcome.is_recovered && !outcome.is_refused && outcome.violations == 0;
         assert!(is_normal, "{outcome:?}");
         outages.push(outcome.outage_ns);
     }
@@ -70,12 +70,12 @@ fn a_change_shortens_or_prolongs_the_outage() {
     let named = |name: &str| {
         experiments.iter().find(|e| e.name == name).expect("the run fits the experiment")
     };
-    assert_eq!(named("a slow link").asks, "the link between n2 and n3 were 40 ms slower?");
+    assert_eq!(named("a slow link").question, "the link between n2 and n3 were 40 ms slower?");
     let mean_outage = |plan: &ReplayPlan| -> u64 {
         let outages = (9..13).map(|seed| {
             let outcome = plan.replay(seed).expect("the options are valid");
-            assert!(outcome.is_over && !outcome.is_refused, "{outcome:?}");
-            assert!(outcome.happened.iter().any(|event| event.text == "n1 crashed"));
+            assert!(outcome.is_recovered && !outcome.is_refused, "{outcome:?}");
+            assert!(outcome.events.iter().any(|event| event.text == "n1 crashed"));
             outcome.outage_ns
         });
         outages.sum::<u64>() / 4

@@ -64,7 +64,7 @@ fn shards_sleep_again_although_a_machine_is_dead() {
     world.crash(N1);
     world.advance_ms(15_000);
     let view = world.sim.view();
-    let in_ranges: u32 = view.nodes.iter().map(|node| node.sleepers).sum();
+    let in_ranges: u32 = view.nodes.iter().map(|node| node.sleeping_replicas).sum();
     let asleep = in_ranges as usize + view.replicas.iter().filter(|r| r.sleeps).count();
     assert_eq!(asleep, 120, "each of the two nodes holds 60 sleeping replicas");
     world.restart(N1);

@@ -145,7 +145,11 @@ fn a_frozen_shard_serves_no_read_and_thaws_without_placement() {
             .map(|name| position(&events, name).expect(name));
         assert!(order.is_sorted());
         assert_serves(&run, APART);
-        assert_eq!(run.view().incidents[0].hit, Some((101, 200)), "placement is the suspect");
+        assert_eq!(
+            run.view().incidents[0].affected_keys,
+            Some((101, 200)),
+            "placement is the suspect"
+        );
     }
 }
 

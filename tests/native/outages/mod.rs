@@ -146,8 +146,12 @@ fn the_time_until_an_election_counts_from_the_fault() {
     let script = "load on\nat 1 s crash n2\nat 1400 ms fill_disk n3\nwait 5 s";
     let run = checked_run(&with_seed_where(script, |run| campaign_of(run).is_some()));
     let campaign_ns = campaign_of(&run);
-    let told: Vec<_> =
-        run.view().incidents.iter().filter_map(|one| Some(one.at_ns + one.noticed_ns?)).collect();
+    let told: Vec<_> = run
+        .view()
+        .incidents
+        .iter()
+        .filter_map(|one| Some(one.at_ns + one.noticed_after_ns?))
+        .collect();
     assert!(!told.is_empty() && told.iter().all(|ns| Some(*ns) == campaign_ns), "{told:?}");
 }
 
@@ -172,7 +176,7 @@ fn each_range_has_its_own_interruption_and_every_replay_recovers() {
     assert_eq!(found, [(InterruptionKind::Outage, 101, 200), (InterruptionKind::NoLeader, 1, 100)]);
     assert!(failures[0].lasted_ns(0) > 5_000 * MS && failures[1].lasted_ns(0) < 4_000 * MS);
     let plan = ReplayPlan::from_run(&run);
-    assert!((1..=8).all(|seed| plan.replay(seed).expect("it starts").is_over));
+    assert!((1..=8).all(|seed| plan.replay(seed).expect("it starts").is_recovered));
 }
 
 #[test]
@@ -212,7 +216,7 @@ fn an_outage_outlasts_the_patience_of_its_clients_only_if_they_go_on() {
 fn headline(script: &str) -> String {
     let captions = checked_run(script).view().captions;
     let newest = captions.last().expect("there is a headline");
-    format!("{} {}", newest.say, newest.more).replace("**", "").replace('\u{a0}', " ")
+    format!("{} {}", newest.text, newest.details).replace("**", "").replace('\u{a0}', " ")
 }
 
 #[test]
@@ -239,5 +243,5 @@ fn a_replay_does_not_take_a_former_leader_for_the_leader() {
 fn an_earlier_sentence_of_the_story_names_the_leader_of_its_time() {
     let view = checked_run("phase 1\nafter 500 ms crash n1\nwait 4 s").view();
     let hot = view.captions.iter().find(|caption| caption.id == "hot").expect("phase 1 has ended");
-    assert!(hot.say.starts_with("**n1** serves"), "{}", hot.say);
+    assert!(hot.text.starts_with("**n1** serves"), "{}", hot.text);
 }

@@ -53,7 +53,7 @@ fn lost_disks_are_causes_and_stay_lost() {
     assert_has(&text, &expected);
     let view = checked_run(&script("lost-disks")).view();
     let headline = view.captions.last().expect("there is a headline");
-    assert_has(&headline.more, &["cannot recover by itself"]);
+    assert_has(&headline.details, &["cannot recover by itself"]);
 }
 
 #[test]

@@ -103,7 +103,7 @@ fn five_replicas_need_no_names_of_shards_that_placement_has_split() {
         "option shard_keys_max = 60\nload on\nafter 3 s crash n1\nwait 3 s",
     );
     let plan = ReplayPlan::from_run(&run);
-    let five = plan.experiments().into_iter().find(|it| it.asks.contains("five replicas"));
+    let five = plan.experiments().into_iter().find(|it| it.question.contains("five replicas"));
     let plan = plan.with_change(&five.expect("it is offered").change).expect("it is valid");
     assert!((1..=4).all(|seed| !plan.replay(seed).expect("it runs").is_refused));
 }

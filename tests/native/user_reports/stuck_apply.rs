@@ -60,7 +60,7 @@ fn a_stuck_replica_that_needs_a_snapshot_is_missing_from_the_quorum() {
     for (seed, crashed) in [(7, "n2"), (8, "n1")] {
         let script = format!("{stuck}\nwait 3 s\ncrash {crashed}\nwait 7 s");
         let mut simulation = run(&Options::seeded(seed), &script);
-        let whys = simulation.view().whys;
+        let whys = simulation.view().explanations;
         let reason = "a stuck apply loop keeps n3 from installing a snapshot";
         assert!(whys.iter().any(|why| why.answer.contains(reason)), "seed {seed}: {whys:?}");
         continue_with(&mut simulation, "release_apply n3 shard_a\nwait 3 s");

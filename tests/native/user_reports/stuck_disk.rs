@@ -24,7 +24,7 @@ fn clients_leave_a_leader_that_cannot_wake() {
             ..Options::seeded(seed)
         };
         let simulation = run(&options, script);
-        let is_told_busy = |client: &ClientView| client.setback.contains("queued on n2");
+        let is_told_busy = |client: &ClientView| client.last_error.contains("queued on n2");
         simulation.view().clients.iter().any(is_told_busy).then_some(simulation)
     });
     let mut checked = 0;

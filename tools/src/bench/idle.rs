@@ -98,7 +98,7 @@ fn idle(shards: u16, sleep_after_ms: u64) -> Simulation {
 fn sleeping(shards: u16) -> Simulation {
     let mut simulation = idle(shards, SLEEP_AFTER_MS);
     simulation.advance(ASLEEP_AFTER, Budget::UNBOUNDED);
-    let asleep: u32 = simulation.view().sleepers.iter().map(|run| run.shards).sum();
+    let asleep: u32 = simulation.view().sleeping_ranges.iter().map(|run| run.shards).sum();
     assert_eq!(asleep, u32::from(shards), "a shard is still awake");
     simulation
 }

@@ -78,8 +78,8 @@ impl Runner {
         let problem = |node: &u16| {
             let mut held =
                 view.replicas.iter().filter(|r| r.node == *node && r.role != RoleView::Tombstone);
-            let is_empty =
-                held.clone().count() == 0 && view.nodes[usize::from(*node) - 1].sleepers == 0;
+            let is_empty = held.clone().count() == 0
+                && view.nodes[usize::from(*node) - 1].sleeping_replicas == 0;
             if is_empty != details.drained.contains(node) {
                 return Some("is empty but not drained, or the reverse".to_owned());
             }

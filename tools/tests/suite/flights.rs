@@ -134,7 +134,7 @@ fn a_damaged_file_shows_nothing_that_did_not_happen() {
         let Incident { faults, outages, notes, .. } = &shown;
         for fault in faults {
             let happened = truth.faults.iter().any(|real| {
-                let is_open = fault.what == "the process of n3 ended or froze";
+                let is_open = fault.text == "the process of n3 ended or froze";
                 (real.fault == fault.fault || is_open && real.fault == FAULTS[0])
                     && is_same(fault.at_ns, real.at_ns)
                     && ends_alike(fault.ended_ns, real.ended_ns)

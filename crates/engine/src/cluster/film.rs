@@ -185,7 +185,7 @@ impl Film {
             placement: "placement",
             incidents: "incidents",
             traffic: "traffic",
-            whys: "explanations",
+            explanations: "explanations",
         }
         let Value::Object(fields) = json!(view) else { unreachable!("a view is an object") };
         let field = |(name, value): (&String, &Value)| {

@@ -397,18 +397,18 @@ impl Incident {
         elected.sort_unstable();
         elected.dedup();
         IncidentView {
-            what: self.what.clone(),
+            text: self.what.clone(),
             fault: self.fault.clone(),
             node: self.fault.node(),
             at_ns,
             ended_ns: self.ended.map(Time::as_nanos),
-            hit: caused.first().map(|outage| (outage.first, outage.last)),
+            affected_keys: caused.first().map(|outage| (outage.first, outage.last)),
             // With several shards, this comes from the outage whose length is shown.
-            noticed_ns: states
+            noticed_after_ns: states
                 .filter(|state| worst.is_none_or(|worst| worst.touches(state.first, state.last)))
                 .filter(|state| at_ns <= state.from_ns)
                 .find_map(|state| Some(state.campaign_ns? - at_ns)),
-            recovered_ns: last.map(|ns| ns.saturating_sub(at_ns)),
+            recovered_after_ns: last.map(|ns| ns.saturating_sub(at_ns)),
             outage_ns: worst.map(|outage| outage.lasted_ns(0)),
             elected,
         }

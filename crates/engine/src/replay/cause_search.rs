@@ -161,7 +161,7 @@ impl CauseSearch {
     pub fn of<O: RunOptions>(plan: &ReplayPlan<O>, outcome: &MeasuredReplay) -> Option<Self> {
         let has_time = |_: &Subject| {
             let outcome = &outcome.outcome;
-            outcome.violations > 0 || !outcome.is_over || outcome.outage_ns >= OUTAGE_MIN_NS
+            outcome.violations > 0 || !outcome.is_recovered || outcome.outage_ns >= OUTAGE_MIN_NS
         };
         let subject = plan.subject.filter(has_time);
         let end_ns = subject.and_then(|subject| subject.to_ns).unwrap_or(u64::MAX);
@@ -460,7 +460,7 @@ mod tests {
     use crate::replay::ReplayOutcome;
 
     fn replay(violations: usize) -> MeasuredReplay {
-        let outcome = ReplayOutcome { violations, is_over: true, ..ReplayOutcome::default() };
+        let outcome = ReplayOutcome { violations, is_recovered: true, ..ReplayOutcome::default() };
         MeasuredReplay { outcome, ..MeasuredReplay::default() }
     }
 

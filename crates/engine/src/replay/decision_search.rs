@@ -69,8 +69,7 @@ pub struct ReplayRequest {
     /// Where they start: see [`DecisionPoint::at_ns`].
     pub at_ns: Option<u64>,
     /// The first salt. The others follow it.
-    #[serde(rename = "firstSeedOffset")]
-    pub first_salt: u32,
+    pub first_seed_offset: u32,
     /// How many replays.
     pub count: u32,
 }
@@ -93,7 +92,7 @@ impl DecisionPoint {
     /// The replays that are missing from a sample of this size.
     fn missing(&self, sample: u32) -> Option<ReplayRequest> {
         let count = sample.checked_sub(self.replays).filter(|count| *count > 0)?;
-        Some(ReplayRequest { at_ns: self.at_ns, first_salt: self.replays + 1, count })
+        Some(ReplayRequest { at_ns: self.at_ns, first_seed_offset: self.replays + 1, count })
     }
 }
 
@@ -232,7 +231,7 @@ mod tests {
                 break;
             }
             for request in requests {
-                for salt in request.first_salt..request.first_salt + request.count {
+                for salt in request.first_seed_offset..request.first_seed_offset + request.count {
                     let at = request.at_ns.unwrap_or(0);
                     let mut coin = runtime.rng("coin", &[at, salt.into()]);
                     let violations = usize::from(coin.chance(odds(at), 1_000));

@@ -54,7 +54,7 @@ impl DistinguishingEvent {
         for outcome in counted() {
             let is_match = matches(outcome);
             let mut times: LiteMap<&str, u32> = LiteMap::new();
-            for event in &outcome.happened {
+            for event in &outcome.events {
                 let times = times.entry(&event.text).or_default();
                 *times += 1;
                 let count = counts.entry((&event.text, *times)).or_default();
@@ -97,7 +97,7 @@ mod tests {
     fn good(events: &[&str]) -> ReplayOutcome {
         let event = |(time_ns, text): (u64, &&str)| ReplayEvent { time_ns, text: (*text).into() };
         let happened = (1..).zip(events).map(event).collect();
-        ReplayOutcome { happened, ..ReplayOutcome::default() }
+        ReplayOutcome { events: happened, ..ReplayOutcome::default() }
     }
 
     fn bad(events: &[&str]) -> ReplayOutcome {

@@ -23,8 +23,7 @@ pub struct Experiment {
     /// Its short name.
     pub name: Cow<'static, str>,
     /// The question that it answers. It continues "What if".
-    #[serde(rename = "question")]
-    pub asks: Cow<'static, str>,
+    pub question: Cow<'static, str>,
     /// The change, as [`ReplayPlan::with_change`](super::ReplayPlan::with_change) reads it.
     pub change: Cow<'static, str>,
 }
@@ -58,9 +57,9 @@ impl Countermeasure {
 struct Candidates(Vec<(Experiment, &'static str)>);
 
 impl Candidates {
-    fn add(&mut self, name: &'static str, asks: &str, change: &str, cost: &'static str) {
-        let [asks, change] = [asks, change].map(|text| Cow::Owned(text.to_owned()));
-        self.0.push((Experiment { name: name.into(), asks, change }, cost));
+    fn add(&mut self, name: &'static str, question: &str, change: &str, cost: &'static str) {
+        let [question, change] = [question, change].map(|text| Cow::Owned(text.to_owned()));
+        self.0.push((Experiment { name: name.into(), question, change }, cost));
     }
 }
 

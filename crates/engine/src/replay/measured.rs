@@ -32,8 +32,8 @@ pub struct MeasuredReplay {
 
 impl MeasuredReplay {
     pub(super) fn of(run: &impl SimulatedCluster, mut outcome: ReplayOutcome) -> Self {
-        let refusal = outcome.happened.pop().filter(|_| outcome.is_refused);
-        outcome.happened =
+        let refusal = outcome.events.pop().filter(|_| outcome.is_refused);
+        outcome.events =
             refusal.map_or_else(|| unfinished_changes(run.log()), |refusal| vec![refusal]);
         Self {
             outcome,
@@ -50,9 +50,8 @@ impl MeasuredReplay {
     #[doc(hidden)]
     pub fn unfinished(replays: &[&Self]) -> Vec<(String, u32)> {
         let mut counts: Vec<(String, u32)> = Vec::new();
-        let counted = || {
-            replays.iter().filter(|one| !one.outcome.is_refused).map(|one| &one.outcome.happened)
-        };
+        let counted =
+            || replays.iter().filter(|one| !one.outcome.is_refused).map(|one| &one.outcome.events);
         for ReplayEvent { text, .. } in counted().flatten() {
             if counts.iter().all(|(known, _)| known != text) {
                 let count =
@@ -66,7 +65,7 @@ impl MeasuredReplay {
     /// Why a command was refused; `None` if all were accepted.
     #[must_use]
     pub fn refusal(&self) -> Option<&str> {
-        self.outcome.happened.last().filter(|_| self.outcome.is_refused).map(|event| &*event.text)
+        self.outcome.events.last().filter(|_| self.outcome.is_refused).map(|event| &*event.text)
     }
 }
 
@@ -97,8 +96,8 @@ impl Symptom {
     ) -> Option<Self> {
         let by_severity = [
             (outcome.violations > 0, Self::Failure(Question::Violation)),
-            (!outcome.is_over || outcome.outage_ns >= OUTAGE_MIN_NS, Self::of_outage(outcome)),
-            (outcome.not_done > 0, Self::Failure(Question::FaultError)),
+            (!outcome.is_recovered || outcome.outage_ns >= OUTAGE_MIN_NS, Self::of_outage(outcome)),
+            (outcome.failed_operations > 0, Self::Failure(Question::FaultError)),
             (
                 *longest_wait_ns >= SLOW_OPERATION_NS,
                 Self::SlowOperation { least_ns: longest_wait_ns / 2 },
@@ -110,7 +109,7 @@ impl Symptom {
     /// An outage like the longest one of a replay.
     pub(super) fn of_outage(outcome: &ReplayOutcome) -> Self {
         let least_ns = OUTAGE_MIN_NS.max(outcome.outage_ns / 3 * 2);
-        Self::Failure(if outcome.is_over {
+        Self::Failure(if outcome.is_recovered {
             Question::Outage { least_ns }
         } else {
             Question::Unrecovered

@@ -75,10 +75,10 @@ impl Question {
         if outcome.violations > 0 {
             return Self::Violation;
         }
-        if !outcome.is_over {
+        if !outcome.is_recovered {
             return Self::Unrecovered;
         }
-        let ended = others.iter().filter(|other| other.is_over);
+        let ended = others.iter().filter(|other| other.is_recovered);
         let mut outages: Vec<u64> = ended.map(|other| other.outage_ns).collect();
         outages.sort_unstable();
         let median = outages.get(outages.len() / 2).copied().unwrap_or(0);
@@ -124,17 +124,17 @@ impl Question {
             .incidents(run.log().time())
             .into_iter()
             .rfind(|fault| fault.at_ns <= began_ns)
-            .map(|fault| (fault.at_ns, fault.what))
+            .map(|fault| (fault.at_ns, fault.text))
     }
 
     /// Whether the answer is yes for this outcome.
     #[must_use]
     pub fn is_true_of(&self, outcome: &ReplayOutcome) -> bool {
         match self {
-            Self::Outage { least_ns } => !outcome.is_over || outcome.outage_ns >= *least_ns,
-            Self::Unrecovered => !outcome.is_over,
+            Self::Outage { least_ns } => !outcome.is_recovered || outcome.outage_ns >= *least_ns,
+            Self::Unrecovered => !outcome.is_recovered,
             Self::Violation => outcome.violations > 0,
-            Self::FaultError => outcome.not_done > 0,
+            Self::FaultError => outcome.failed_operations > 0,
         }
     }
 }

@@ -17,18 +17,15 @@ pub struct ReplayOutcome {
     /// stopped.
     pub outage_ns: u64,
     /// Whether every key can be written again.
-    #[serde(rename = "isRecovered")]
-    pub is_over: bool,
+    pub is_recovered: bool,
     /// How many violations the checkers found.
     pub violations: usize,
     /// Operations that failed or whose outcome is unknown.
-    #[serde(rename = "failedOperations")]
-    pub not_done: u64,
+    pub failed_operations: u64,
     /// Whether a command was refused. The replay is not comparable then.
     pub is_refused: bool,
     /// The major events, in order. If a command was refused, one more says which, and why.
-    #[serde(rename = "events")]
-    pub happened: Vec<ReplayEvent>,
+    pub events: Vec<ReplayEvent>,
 }
 
 /// An event of a replay. Its text leaves out terms and counts, so that the same event has the same text
@@ -73,11 +70,11 @@ impl ReplayOutcome {
         };
         Self {
             outage_ns: worst.map_or(0, |one| one.lasted_ns(now_ns)),
-            is_over: open.is_none(),
+            is_recovered: open.is_none(),
             violations: outcome.violations,
-            not_done: outcome.failed_operations,
+            failed_operations: outcome.failed_operations,
             is_refused: false,
-            happened: run.log().major_events_since(from.event).iter().map(event).collect(),
+            events: run.log().major_events_since(from.event).iter().map(event).collect(),
         }
     }
 }

@@ -376,7 +376,7 @@ impl<O: RunOptions> ReplayPlan<O> {
         let keys = self.subject.and_then(|subject| subject.keys).filter(|_| self.has_same_keys);
         let mut outcome = ReplayOutcome::between(run, from, until_ns, keys);
         outcome.is_refused = refusal.is_some();
-        outcome.happened.extend(refusal);
+        outcome.events.extend(refusal);
         outcome
     }
 

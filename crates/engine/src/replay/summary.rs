@@ -53,7 +53,7 @@ impl ReplayOutcome {
     /// Whether keys could be written again later than in another replay, or not at all.
     #[must_use]
     pub fn is_slower_than(&self, other: &Self) -> bool {
-        match (self.is_over, other.is_over) {
+        match (self.is_recovered, other.is_recovered) {
             (true, true) => self.outage_ns > other.outage_ns + EQUAL_NS,
             (false, true) => true,
             (_, false) => false,
@@ -74,11 +74,11 @@ impl ReplaySummary {
     pub fn of<'a>(outcomes: impl Iterator<Item = &'a ReplayOutcome> + Clone) -> Self {
         let counted = outcomes.clone().filter(|outcome| !outcome.is_refused);
         let mut ended_ns: Vec<u64> =
-            counted.clone().filter(|o| o.is_over).map(|o| o.outage_ns).collect();
+            counted.clone().filter(|o| o.is_recovered).map(|o| o.outage_ns).collect();
         ended_ns.sort_unstable();
         let all = count(counted.clone(), |_| true);
         let (shortest_ns, longest_ns) = (ended_ns.first().copied(), ended_ns.last().copied());
-        let unrecovered = count(counted.clone(), |outcome| !outcome.is_over);
+        let unrecovered = count(counted.clone(), |outcome| !outcome.is_recovered);
         let is_close = shortest_ns.zip(longest_ns).is_some_and(|(a, b)| b <= a + EQUAL_NS);
         Self {
             counted: all,
@@ -90,7 +90,7 @@ impl ReplaySummary {
             longest_ns,
             is_equal: unrecovered == 0 && is_close,
             violated: count(counted.clone(), |outcome| outcome.violations > 0),
-            failed: count(counted, |outcome| outcome.not_done > 0),
+            failed: count(counted, |outcome| outcome.failed_operations > 0),
         }
     }
 
@@ -129,8 +129,8 @@ fn count_refused(before: &[ReplayOutcome], after: &[ReplayOutcome]) -> u32 {
 mod tests {
     use super::*;
 
-    fn after(outage_ms: u64, is_over: bool) -> ReplayOutcome {
-        ReplayOutcome { outage_ns: outage_ms * 1_000_000, is_over, ..ReplayOutcome::default() }
+    fn after(outage_ms: u64, is_recovered: bool) -> ReplayOutcome {
+        ReplayOutcome { outage_ns: outage_ms * 1_000_000, is_recovered, ..ReplayOutcome::default() }
     }
 
     #[test]

@@ -31,8 +31,12 @@ impl Facts {
                 Some(ns) => format!(", until {}", clock(ns)),
                 None => String::new(),
             };
-            let rank = if fault.hit.is_some() { 1 } else { 2 + u8::from(fault.ended_ns.is_some()) };
-            events.push((fault.at_ns, rank, fault.what.clone() + &end));
+            let rank = if fault.affected_keys.is_some() {
+                1
+            } else {
+                2 + u8::from(fault.ended_ns.is_some())
+            };
+            events.push((fault.at_ns, rank, fault.text.clone() + &end));
         }
         let rank = |at_ns| if longest.is_some_and(|one| one.from_ns == at_ns) { 0 } else { 3 };
         events.extend(self.observations().into_iter().map(|(ns, text)| (ns, rank(ns), text)));

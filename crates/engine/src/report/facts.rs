@@ -59,7 +59,8 @@ impl Facts {
         let stuck = Interruption::worst(open, view.time_ns)
             .and_then(|open| view.shards.iter().find(|s| open.touches(s.first, s.last)));
         let why = stuck.and_then(|shard| {
-            let why = view.whys.iter().find(|why| why.kind == "shard" && why.id == shard.id)?;
+            let why =
+                view.explanations.iter().find(|why| why.kind == "shard" && why.id == shard.id)?;
             let learners = shard.learners.iter();
             let learners = learners.map(|n| format!(" n{n} is a learner, so it does not count."));
             Some(format!("{} {}{}", why.question, why.answer, learners.collect::<String>()))

@@ -195,14 +195,14 @@ mod tests {
 
     fn fault(fault: Fault, from_ms: u64, to_ms: Option<u64>) -> IncidentView {
         IncidentView {
-            what: "a fault".into(),
+            text: "a fault".into(),
             node: fault.node(),
             fault,
             at_ns: from_ms * MS,
             ended_ns: to_ms.map(|ms| ms * MS),
-            hit: None,
-            noticed_ns: None,
-            recovered_ns: None,
+            affected_keys: None,
+            noticed_after_ns: None,
+            recovered_after_ns: None,
             outage_ns: None,
             elected: Vec::new(),
         }

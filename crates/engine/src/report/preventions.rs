@@ -75,7 +75,7 @@ impl Runs {
             values.sort_unstable();
             values.get(values.len() / 2).copied()
         };
-        let open = replays.iter().filter(|one| !one.outcome.is_over);
+        let open = replays.iter().filter(|one| !one.outcome.is_recovered);
         Self {
             summary: ReplaySummary {
                 refused,
@@ -331,7 +331,7 @@ mod tests {
     fn a_change_helps_only_if_it_helps_much_and_breaks_nothing() {
         let runs = |outage_ns, violations| {
             let outcome =
-                ReplayOutcome { outage_ns, violations, is_over: true, ..Default::default() };
+                ReplayOutcome { outage_ns, violations, is_recovered: true, ..Default::default() };
             vec![MeasuredReplay { outcome, ..Default::default() }]
         };
         let helps = |after| {
@@ -345,7 +345,7 @@ mod tests {
         let mut without_merge = runs(0, 0);
         without_merge[0]
             .outcome
-            .happened
+            .events
             .push(ReplayEvent { time_ns: 0, text: "merge shard_a shard_b".into() });
         assert!(!helps(without_merge));
     }

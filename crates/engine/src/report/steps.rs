@@ -13,7 +13,7 @@ pub(super) fn describe(outage: &Interruption, facts: &Facts) -> Vec<String> {
         |fault: &&IncidentView| fault.at_ns < to_ns && fault.ended_ns.is_none_or(|ns| ns > from_ns);
     let lasting: Vec<&IncidentView> = facts.faults.iter().filter(lasts).collect();
     let Some(state) = outage.explanation else {
-        let faults: Vec<&str> = lasting.iter().map(|fault| fault.what.as_str()).collect();
+        let faults: Vec<&str> = lasting.iter().map(|fault| fault.text.as_str()).collect();
         let suspects = match faults.len() {
             0 => "No fault lasted then. Clients may have been waiting for another node, or in a queue.".into(),
             1..=4 => format!("Faults at that time: {}.", faults.join("; ")),
@@ -38,14 +38,14 @@ pub(super) fn describe(outage: &Interruption, facts: &Facts) -> Vec<String> {
         lasting
             .iter()
             .filter(|fault| {
-                fault.hit.is_some_and(|(first, last)| outage.touches(first, last))
+                fault.affected_keys.is_some_and(|(first, last)| outage.touches(first, last))
                     && !fault.fault.is_lost_disk()
             })
             .filter_map(|fault| {
                 let text = match fault.fault {
                     Fault::Crash { node } => format!("n{node} restarted"),
                     Fault::Pause { node } => format!("n{node} resumed"),
-                    _ => format!("the fault \"{}\" ended", fault.what),
+                    _ => format!("the fault \"{}\" ended", fault.text),
                 };
                 Some((fault.ended_ns?, text))
             }),

@@ -118,7 +118,7 @@ impl<'a> Timeline<'a> {
             svg += &format!(
                 "<path d=\"M{at} 14V{bottom}\" stroke=\"currentColor\" stroke-dasharray=\"2 2\"/>"
             );
-            let name = fault.what.split([',', ':']).next().unwrap_or_default();
+            let name = fault.text.split([',', ':']).next().unwrap_or_default();
             let width = LETTER * name.chars().count() as u64;
             let start = at.min(WIDTH.saturating_sub(width));
             if start >= free {

@@ -122,13 +122,13 @@ impl Circumstances {
             busiest: busiest_leader(view),
             down: others(NodeStatus::Down),
             paused: others(NodeStatus::Paused),
-            faults: lasting.map(|incident| incident.what.clone()).collect(),
+            faults: lasting.map(|incident| incident.text.clone()).collect(),
             is_everything_kept: view.safety.holds
                 && emptied.is_empty()
                 && view.shards.iter().all(|shard| shard.voters.len() > 1),
             emptied,
             is_awaited: node.is_some() && node == awaited,
-            is_asked: node.is_some() && view.clients.iter().any(|client| client.asks == node),
+            is_asked: node.is_some() && view.clients.iter().any(|client| client.target == node),
             began_in_merge: !recent.is_empty() && recent.iter().all(Interruption::began_in_merge),
             recent_since_ns: recent.iter().map(|one| one.from_ns).min().unwrap_or(0),
             longer_inferred: present.longer_inferred(),

@@ -120,11 +120,11 @@ fn running_phase(view: &View) -> Option<ExplanationView> {
 
 /// Why a client's operation is not done: the result of its last attempt.
 fn pending_operation(client: &ClientView) -> Option<ExplanationView> {
-    if client.pending.is_empty() || client.setback.is_empty() {
+    if client.pending.is_empty() || client.last_error.is_empty() {
         return None;
     }
     let question = format!("Why is {} of client {} not done?", client.pending, client.id);
-    let answer = format!("{} The client tries again.", client.setback);
+    let answer = format!("{} The client tries again.", client.last_error);
     Some(explanation("client", client.id, question, answer))
 }
 

@@ -89,7 +89,7 @@ pub(super) fn place_headline(
 /// When the newest caption was shown, and its position in the view.
 #[must_use]
 pub fn newest_caption(view: &View) -> Option<(u64, usize)> {
-    view.captions.iter().enumerate().filter_map(|(i, caption)| Some((caption.told_ns?, i))).max()
+    view.captions.iter().enumerate().filter_map(|(i, caption)| Some((caption.shown_ns?, i))).max()
 }
 
 /// The current state as one statement. It ignores earlier events.
@@ -105,15 +105,15 @@ pub(super) fn caption(
     statement: Statement,
     circumstances: &Circumstances,
 ) -> CaptionView {
-    let (say, more) = wording::words(&statement, circumstances);
+    let (text, details) = wording::words(&statement, circumstances);
     CaptionView {
         id: format!("fault-{began_ns}"),
         phase: 0,
-        say,
-        more,
+        text,
+        details,
         call: String::new(),
         tikv: String::new(),
-        told_ns: Some(time_ns),
+        shown_ns: Some(time_ns),
         statement: Some(statement),
     }
 }

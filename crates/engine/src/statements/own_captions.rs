@@ -26,11 +26,11 @@ pub fn add_own_captions(
         Command::Say { text } => Some(CaptionView {
             id: format!("own-{at}"),
             phase: 0,
-            say: text.clone(),
-            more: String::new(),
+            text: text.clone(),
+            details: String::new(),
             call: String::new(),
             tikv: String::new(),
-            told_ns: Some(timed.time_ns),
+            shown_ns: Some(timed.time_ns),
             statement: None,
         }),
         _ => None,
@@ -39,5 +39,5 @@ pub fn add_own_captions(
     let mut own: Vec<CaptionView> = own.collect();
     own.reverse();
     captions.append(&mut own);
-    captions.sort_by_key(|caption| caption.told_ns);
+    captions.sort_by_key(|caption| caption.shown_ns);
 }

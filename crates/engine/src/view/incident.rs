@@ -8,8 +8,7 @@ use serde::{Deserialize, Serialize};
 #[serde(rename_all = "camelCase")]
 pub struct IncidentView {
     /// Its text in the event list.
-    #[serde(rename = "text")]
-    pub what: String,
+    pub text: String,
     /// What failed.
     pub fault: Fault,
     /// The node that it affected, if it was a single one.
@@ -19,14 +18,11 @@ pub struct IncidentView {
     /// When it ended, such as when the node restarted; `None` while it is active.
     pub ended_ns: Option<u64>,
     /// The first key range that it made unavailable for writes: first key, and last key inclusive.
-    #[serde(rename = "affectedKeys")]
-    pub hit: Option<(u64, u64)>,
+    pub affected_keys: Option<(u64, u64)>,
     /// Time from the fault until a replica asked for votes, in an outage that it caused.
-    #[serde(rename = "noticedAfterNs")]
-    pub noticed_ns: Option<u64>,
+    pub noticed_after_ns: Option<u64>,
     /// Time until all keys were writable again.
-    #[serde(rename = "recoveredAfterNs")]
-    pub recovered_ns: Option<u64>,
+    pub recovered_after_ns: Option<u64>,
     /// The length of the longest outage that it caused; `None` while one lasts, or if there was none.
     pub outage_ns: Option<u64>,
     /// The nodes that ended these outages.

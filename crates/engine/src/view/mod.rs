@@ -62,11 +62,10 @@ pub struct View {
     pub key_space: KeySpaceView,
     /// All nodes, by id.
     pub nodes: Vec<NodeView>,
-    /// The shards, by range, except for those in [`sleepers`](Self::sleepers).
+    /// The shards, by range, except for those in [`sleeping_ranges`](Self::sleeping_ranges).
     pub shards: Vec<ShardView>,
     /// Sleeping shards, by range. Only a view with many shards summarizes them here.
-    #[serde(rename = "sleepingRanges")]
-    pub sleepers: Vec<SleepingRangeView>,
+    pub sleeping_ranges: Vec<SleepingRangeView>,
     /// All replicas, by shard, then node. A destroyed replica stays for a moment, so that the page
     /// can fade it out.
     pub replicas: Vec<ReplicaView>,
@@ -93,8 +92,7 @@ pub struct View {
     /// What was sent since the start, by kind.
     pub traffic: Vec<TrafficView>,
     /// What is stuck and why, the most important first.
-    #[serde(rename = "explanations")]
-    pub whys: Vec<ExplanationView>,
+    pub explanations: Vec<ExplanationView>,
     /// The results of the checkers.
     pub safety: SafetyView,
 }
@@ -186,18 +184,15 @@ pub struct CaptionView {
     /// The phase, from 1 to 4; 0 in a built-in scenario.
     pub phase: u8,
     /// One sentence for a general audience; `**…**` marks important words.
-    #[serde(rename = "text")]
-    pub say: String,
+    pub text: String,
     /// More details.
-    #[serde(rename = "details")]
-    pub more: String,
+    pub details: String,
     /// The OpenRaft call behind it.
     pub call: String,
     /// TiKV's term.
     pub tikv: String,
     /// When its event happened; `None` if it has not.
-    #[serde(rename = "shownNs")]
-    pub told_ns: Option<u64>,
+    pub shown_ns: Option<u64>,
     /// Its content as data, if the engine derived the sentence from the current state.
     pub statement: Option<Statement>,
 }
@@ -326,24 +321,19 @@ pub struct ClientView {
     /// Its pending operation, such as `write 17` or `read 180`; empty if it is idle.
     pub pending: String,
     /// The node to which it sent its request.
-    #[serde(rename = "target")]
-    pub asks: Option<u16>,
+    pub target: Option<u16>,
     /// Its position in that node's queue; 0 while it is served, `None` while its request is in
     /// flight.
-    #[serde(rename = "queuePosition")]
-    pub turn: Option<u32>,
+    pub queue_position: Option<u32>,
     /// Attempts of the pending operation so far.
     pub attempts: u32,
     /// Why its last attempt failed, in a sentence; empty if no attempt has failed.
-    #[serde(rename = "lastError")]
-    pub setback: String,
+    pub last_error: String,
     /// The last update of its routing cache, such as `shard_a version 1 → 2`; empty before the
     /// first one.
-    #[serde(rename = "lastRouteUpdate")]
-    pub last_repair: String,
+    pub last_route_update: String,
     /// Time since that update.
-    #[serde(rename = "sinceRouteUpdateNs")]
-    pub last_repair_ns: Option<u64>,
+    pub since_route_update_ns: Option<u64>,
     /// The node that it is located next to, if any.
     pub home: Option<u16>,
     /// Median latency of its operations in the last virtual second; 0 if it had none.

@@ -34,17 +34,15 @@ pub struct NodeView {
     /// The offset of its clock; `None` if it is unknown, as on real machines.
     pub clock_offset_ns: Option<i64>,
     /// Whether it has replicas, but none that votes.
-    #[serde(rename = "hasNoVoter")]
-    pub guest: bool,
+    pub has_no_voter: bool,
     /// Client operations that it served in the last virtual second.
     pub ops_per_second: u32,
     /// Client operations in its queue.
     pub queued: u32,
     /// The number of times that it has started.
     pub starts: u32,
-    /// How many replicas it has of the shards that [`View::sleepers`](super::View::sleepers) summarizes.
-    #[serde(rename = "sleepingReplicas")]
-    pub sleepers: u32,
+    /// How many replicas it has of the [sleeping ranges](super::View::sleeping_ranges).
+    pub sleeping_replicas: u32,
 }
 
 impl NodeView {
@@ -62,11 +60,11 @@ impl NodeView {
             disk_held: false,
             disk_full: false,
             clock_offset_ns: None,
-            guest: false,
+            has_no_voter: false,
             ops_per_second: 0,
             queued: 0,
             starts,
-            sleepers: 0,
+            sleeping_replicas: 0,
         }
     }
 

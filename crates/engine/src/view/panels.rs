@@ -19,11 +19,9 @@ pub struct ScenarioView {
     /// The properties that it shows.
     pub property: String,
     /// Whether it violates one of them.
-    #[serde(rename = "violatesProperty")]
-    pub is_found_false: bool,
+    pub violates_property: bool,
     /// Whether it shows a benefit of sharding. Otherwise it shows how the cluster handles a fault.
-    #[serde(rename = "showsBenefit")]
-    pub speeds_up: bool,
+    pub shows_benefit: bool,
     /// Its script.
     pub script: String,
 }
@@ -202,8 +200,7 @@ pub struct OperationView {
     /// The node of its last request. Once it completed, that is the node that answered.
     pub node: Option<u16>,
     /// When it began; `None` if the trace no longer has that event.
-    #[serde(rename = "startedNs")]
-    pub begun_ns: Option<u64>,
+    pub started_ns: Option<u64>,
     /// When it completed; `None` while it is pending.
     pub ended_ns: Option<u64>,
     /// The event of its completion.
@@ -214,8 +211,7 @@ pub struct OperationView {
     /// Number of attempts.
     pub attempts: u32,
     /// If it violates a property: what is wrong, in a sentence.
-    #[serde(rename = "violation")]
-    pub wrong: Option<String>,
+    pub violation: Option<String>,
     /// The operation that it contradicts, by client and number.
     pub contradicts: Option<(u64, u64)>,
 }

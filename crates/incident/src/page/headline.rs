@@ -28,7 +28,7 @@ pub(super) fn headline(analysis: &Analysis, at: u64, leader: Option<NodeId>) -> 
         .last();
     let current = outage.filter(|outage| outage.period.has(at));
     let leads = leader.map_or("No recorded node leads.".into(), |node| format!("{node} leads."));
-    let (since, say, more) = match (violation.or(error), current, fault, outage) {
+    let (since, text, details) = match (violation.or(error), current, fault, outage) {
         (Some(alarm), ..) => {
             let kind = if alarm.seen.is_violation() { "**Violation:**" } else { "**Error** on" };
             (
@@ -44,10 +44,11 @@ pub(super) fn headline(analysis: &Analysis, at: u64, leader: Option<NodeId>) -> 
                 .observations()
                 .iter()
                 .map(|at| format!("Observed: {}", evidence(&analysis.observations[*at])));
-            let more: Vec<String> = shown.chain(analysis.describe_prolongation(outage)).collect();
-            let say =
+            let details: Vec<String> =
+                shown.chain(analysis.describe_prolongation(outage)).collect();
+            let text =
                 format!("**Outage:** {}. {}", analysis.describe_outage(outage), cause(outage));
-            (outage.period.from, say, if more.is_empty() { leads } else { more.join(" ") })
+            (outage.period.from, text, if details.is_empty() { leads } else { details.join(" ") })
         }
         (_, _, Some(fault), _) => {
             (fault.period.from, format!("**Observed:** {}", evidence(fault)), leads)
@@ -66,11 +67,11 @@ pub(super) fn headline(analysis: &Analysis, at: u64, leader: Option<NodeId>) -> 
     CaptionView {
         id: format!("fault-{since}"),
         phase: 0,
-        say,
-        more,
+        text,
+        details,
         call,
         tikv,
-        told_ns: Some(since),
+        shown_ns: Some(since),
         statement: None,
     }
 }

@@ -53,7 +53,7 @@ impl Filmed for Replay<'_> {
         view.incidents =
             self.faults.iter().take_while(|fault| fault.at_ns <= now).map(so_far).collect();
         view.captions = vec![headline(self.analysis, now, self.cluster.leader())];
-        view.whys.clear();
+        view.explanations.clear();
         let lengths = self.shown_interruptions().into_iter().map(|one| one.lasted_ns(now));
         view.shards[0].longest_gap_ns = lengths.max().unwrap_or(0);
         view
@@ -120,7 +120,7 @@ impl Replay<'_> {
         runtime.at(time, Owner::WORLD, || ());
         log.fire_and(time, || cluster.take(at, step), || ());
         if let Step::Fault { at: i, is_over } = *step {
-            let IncidentView { what, fault, .. } = &self.faults[i];
+            let IncidentView { text: what, fault, .. } = &self.faults[i];
             let text = match *fault {
                 _ if !is_over => what.clone(),
                 Fault::Crash { node } | Fault::Pause { node } => {

@@ -21,7 +21,7 @@ fn headlines(recordings: Vec<openraft_recorder::Recording>) -> Vec<(u64, String)
         let is_major = !trace.major_since(std::mem::replace(&mut seen, trace.seq()), 1).is_empty();
         if is_major || all.last().is_none_or(|(last, _)| ms >= last + 50) {
             let caption = run.view().captions.remove(0);
-            all.push((ms, format!("{} {}", caption.say, caption.more)));
+            all.push((ms, format!("{} {}", caption.text, caption.details)));
         }
     })
     .expect("there are records");

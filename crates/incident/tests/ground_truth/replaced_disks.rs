@@ -61,7 +61,7 @@ fn inventions(plan: &Plan, writes: &[(u64, u16)], incident: &Incident) -> Vec<St
         .filter(|note| plan.offsets_ms == [0; 3] && note.contains("clock was"));
     let outages =
         outages.map(|one| format!("an outage from {} to {:?} ns", one.from_ns, one.to_ns));
-    outages.chain(faults.map(|one| one.what.clone())).chain(offsets.cloned()).collect()
+    outages.chain(faults.map(|one| one.text.clone())).chain(offsets.cloned()).collect()
 }
 
 fn wipe(node: u16, from_ms: u64, seed: u64) -> Fault {

@@ -39,7 +39,7 @@ fn the_recordings_of_a_shard_name_its_killed_leader() {
 
     wait_until("the process has ended, and another node has ended the outage", &|incident| {
         let what = format!("the process of {leader} ended or froze");
-        incident.faults.iter().find(|fault| fault.what == what).is_some_and(|fault| {
+        incident.faults.iter().find(|fault| fault.text == what).is_some_and(|fault| {
             let mut outages = incident.outages.iter();
             outages.any(|one| one.to_ns > Some(fault.at_ns) && one.leader_after != Some(leader.0))
         })

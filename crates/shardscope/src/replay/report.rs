@@ -196,7 +196,7 @@ pub(super) fn print_end(run: &Simulation) {
     let waiting: Vec<_> = view.clients.iter().filter(|client| !client.pending.is_empty()).collect();
     for client in &waiting {
         let (id, pending, attempts) = (client.id, &client.pending, client.attempts);
-        let line = format!("  c{id} waits to {pending}, attempt {attempts}. {}", client.setback);
+        let line = format!("  c{id} waits to {pending}, attempt {attempts}. {}", client.last_error);
         println!("{}", line.trim_end());
     }
     if let more @ 1.. = run.history().clients.waiting().saturating_sub(waiting.len()) {

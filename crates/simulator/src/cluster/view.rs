@@ -48,7 +48,7 @@ impl Group {
         if is_writable && headline.statement.take().is_some() {
             let verb = if removed.len() == 1 { "was" } else { "were" };
             let removal = format!("**{}** {verb} removed from the membership.", names_of(&removed));
-            headline.more = std::mem::replace(&mut headline.say, removal).replace("**", "");
+            headline.details = std::mem::replace(&mut headline.text, removal).replace("**", "");
         }
     }
 

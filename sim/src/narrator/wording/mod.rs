@@ -72,11 +72,11 @@ impl Sentence {
         CaptionView {
             id,
             phase,
-            say: self.text.clone(),
-            more: self.details.clone(),
+            text: self.text.clone(),
+            details: self.details.clone(),
             call: self.names.0.0.into(),
             tikv: self.names.1.into(),
-            told_ns: Some(at.as_nanos()),
+            shown_ns: Some(at.as_nanos()),
             statement: None,
         }
     }

@@ -174,7 +174,7 @@ impl ClusterHistory {
                 })
                 .collect(),
             placement: shards.iter().map(|d| placement_row(d, &snapshot)).collect(),
-            sleepers: sleeping,
+            sleeping_ranges: sleeping,
             nodes: Vec::new(),
             digest: snapshot.digest,
             seed: snapshot.seed,
@@ -187,18 +187,18 @@ impl ClusterHistory {
             proposals: snapshot.proposals,
             incidents: self.outages.incidents(now),
             traffic: snapshot.traffic,
-            whys: Vec::new(),
+            explanations: Vec::new(),
             safety: summary.0,
         };
         view.nodes = snapshot.nodes;
         for node in &mut view.nodes {
-            node.guest = is_guest(NodeId(node.id), &snapshot.replicas);
+            node.has_no_voter = is_guest(NodeId(node.id), &snapshot.replicas);
         }
         mark_awaited_splits(&mut view);
         mark_starved_shards(&mut view, &snapshot.clients, &snapshot.shards);
         let story = self.story(&view, &interruptions, awaited);
         set_headline(&mut view, &self.outages, &interruptions, story);
-        view.whys = explanations(&view);
+        view.explanations = explanations(&view);
         view
     }
 
@@ -212,7 +212,7 @@ impl ClusterHistory {
 
     /// Whether the newest caption has ended a phase or a script, and the cluster has changed since.
     fn is_caption_outdated(&self, view: &View, interruptions: &[Interruption]) -> bool {
-        let Some(CaptionView { phase, told_ns: Some(ns), .. }) = view.captions.last() else {
+        let Some(CaptionView { phase, shown_ns: Some(ns), .. }) = view.captions.last() else {
             return false;
         };
         let told = Time::from_nanos(*ns);
@@ -276,19 +276,19 @@ impl ClusterHistory {
         ClientView {
             id: id.0,
             routes: Vec::new(),
-            asks: activity.asked_node.filter(|_| pending.is_some()).map(|node| node.0),
-            turn: *turn,
+            target: activity.asked_node.filter(|_| pending.is_some()).map(|node| node.0),
+            queue_position: *turn,
             pending: pending.unwrap_or_default(),
             attempts: activity.attempts,
-            setback: activity.last_failure.map(|failed| failed.to_string()).unwrap_or_default(),
-            last_repair: activity.last_repair.as_ref().map_or_else(String::new, |(_, r)| {
+            last_error: activity.last_failure.map(|failed| failed.to_string()).unwrap_or_default(),
+            last_route_update: activity.last_repair.as_ref().map_or_else(String::new, |(_, r)| {
                 match r.from {
                     0 => format!("{} found at version {}", r.shard, r.to),
                     from if from == r.to => format!("new members or leader of {}", r.shard),
                     from => format!("{} version {from} → {}", r.shard, r.to),
                 }
             }),
-            last_repair_ns: activity.last_repair.map(|(at, _)| nanos(client.now.since(at))),
+            since_route_update_ns: activity.last_repair.map(|(at, _)| nanos(client.now.since(at))),
             home: home.map(|node| node.0),
             latency_ns: self.load.latency_of(&[*id], now).median_ns,
             ok: activity.ok,

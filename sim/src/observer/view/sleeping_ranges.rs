@@ -19,7 +19,7 @@ pub(super) fn summarize(snapshot: &mut ClusterSnapshot) -> Vec<SleepingRangeView
     for replica in snapshot.replicas.iter().filter(|r| !is_awake(r.address.shard)) {
         let ReplicaAddress { node, .. } = replica.address;
         if let Some(node) = snapshot.nodes.iter_mut().find(|n| n.id == node.0) {
-            node.sleepers += 1;
+            node.sleeping_replicas += 1;
         }
     }
     let mut ranges: Vec<SleepingRangeView> = Vec::new();

@@ -109,8 +109,8 @@ impl From<&Scenario> for ScenarioView {
             title: s.title.into(),
             about: s.about.into(),
             property: s.property.into(),
-            is_found_false: s.finds.is_some(),
-            speeds_up: s.speeds_up,
+            violates_property: s.finds.is_some(),
+            shows_benefit: s.speeds_up,
             script: s.script.into(),
         }
     }
