@@ -11,8 +11,8 @@ use xxhash_rust::xxh3::xxh3_64_with_seed;
 /// Everything that determines the course of a run, relative to this crate's folder.
 pub(crate) const SOURCES: [&str; 6] = [
     "../crates/types/src",
-    "../crates/runtime/src",
-    "../crates/engine/src",
+    "../lib/runtime/src",
+    "../lib/engine/src",
     "../core/src",
     "src",
     "../Cargo.lock",

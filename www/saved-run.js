@@ -1,5 +1,5 @@
 // The one value that says where the reader is. Links, files, the embed snippet, a reload and the browser's history are
-// all made from it. The engine defines its format (crates/engine/src/session/saved.rs), and reports it with each view.
+// all made from it. The engine defines its format (lib/engine/src/session/saved.rs), and reports it with each view.
 
 import { pickOf, selectionFor } from './selection.js';
 import { captionsOf, headlineOf } from './view/headline.js';

@@ -14,7 +14,7 @@ const OF_THIS_BUILD: [&str; 3] = ["CARGO_ENCODED_RUSTFLAGS", "CARGO_BUILD_TARGET
 
 /// What the page is made of.
 const SOURCES: [&str; 7] =
-    ["crates/types", "crates/runtime", "crates/engine", "core/src", "sim", "web/src", "www"];
+    ["crates/types", "lib/runtime", "lib/engine", "core/src", "sim", "web/src", "www"];
 
 fn main() {
     println!("cargo:rerun-if-env-changed=SHARDSCOPE_WITHOUT_PAGE");

@@ -8,7 +8,7 @@
 //! - **Threads and wake order.** There is one thread. Ready tasks run in wake order, or optionally in an order drawn
 //!   from the seed. The tests repeat a run, after another seed and in another process.
 //! - **Randomness.** There is one seed, and each decision has a named stream, so an extra draw does not shift the
-//!   others. The unit tests in `crates/runtime/src/runtime/` check this.
+//!   others. The unit tests in `lib/runtime/src/runtime/` check this.
 //! - **Hash order.** A lint forbids `HashMap` and `HashSet`.
 //! - **Floating point.** Latencies and probabilities are integers. The digests are compared on every target.
 //! - **`usize` and byte order.** The digest covers structured events in fixed-width little-endian, and is compared on

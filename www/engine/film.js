@@ -1,4 +1,4 @@
-// A film of a run: what the page draws at each moment. Rust writes it (crates/engine/src/cluster/film.rs). It lets the
+// A film of a run: what the page draws at each moment. Rust writes it (lib/engine/src/cluster/film.rs). It lets the
 // page go back in time without rerunning anything. Used by film-engine.js.
 
 import { nodeAtEnd } from '../selection.js';

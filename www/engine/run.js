@@ -18,7 +18,7 @@ const STEPS_BEFORE = 100;
 const LONG_WAY_NS = 3e9;
 /** A run with several shards opens this long after its start, when they have elected their leaders. */
 const FIRST_LEADERS_NS = 100e6;
-/** How long a replay continues after its last command: see `RUN_ON` in crates/engine/src/replay/plan.rs. */
+/** How long a replay continues after its last command: see `RUN_ON` in lib/engine/src/replay/plan.rs. */
 const REPLAY_REST_NS = 5e9;
 /** A replay whose script gives no command for this long waits for something that will not come. */
 const REPLAY_PATIENCE_NS = 120e9;

@@ -11,7 +11,7 @@ use anyhow::{Context, Result, bail, ensure};
 use duct::cmd;
 
 /// The folders that have a crate in each of their own folders.
-const FOLDERS_OF_CRATES: [&str; 3] = ["", "crates", "examples"];
+const FOLDERS_OF_CRATES: [&str; 4] = ["", "crates", "examples", "lib"];
 
 /// A package, how the names of packages begin that it must not need, and the exceptions.
 const LIMITS: [(&str, &[&str], &[&str]); 4] = [

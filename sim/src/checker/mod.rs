@@ -1,5 +1,5 @@
 //! The checkers of the sharding layer. Each file checks one safety or liveness property, and cites its source. Raft's
-//! own properties are in `crates/runtime/src/checker`. `observer` feeds all of them.
+//! own properties are in `lib/runtime/src/checker`. `observer` feeds all of them.
 
 mod answered_in_time;
 mod client_histories;

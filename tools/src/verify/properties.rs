@@ -14,7 +14,7 @@ pub(super) struct Property {
 }
 
 /// Where the checkers are.
-const FOLDERS: [&str; 2] = ["crates/runtime/src/checker", "sim/src/checker"];
+const FOLDERS: [&str; 2] = ["lib/runtime/src/checker", "sim/src/checker"];
 
 /// All properties, ordered by id.
 pub(super) fn read(root: &Path) -> Result<Vec<Property>, String> {

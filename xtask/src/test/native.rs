@@ -77,7 +77,7 @@ const GOLDEN_TESTS: &str = "_up_to_date";
 /// The names of the tests that compare a run with one of those files contain one of these.
 const PINNED_TESTS: [&str; 3] =
     [GOLDEN_TESTS, "copied_test::", "the_reference_run_has_its_digests"];
-/// Gives every seed another course: see `crates/runtime/src/runtime/extra_draws.rs`.
+/// Gives every seed another course: see `lib/runtime/src/runtime/extra_draws.rs`.
 const EXTRA_DRAWS: &str = "SHARDSCOPE_EXTRA_DRAWS";
 /// A test runner needs cargo's lock for a moment. If a build got it first, the tests would wait for that build.
 const RUNNER_HEAD_START: Duration = Duration::from_secs(5);

@@ -32,7 +32,7 @@ const CRATES: [(&str, &str); 6] = [
     ("openraft-simulator", "crates/simulator"),
     ("openraft-simulator-base", "crates/simulator-base"),
     ("shardscope-core", "core"),
-    ("shardscope-engine", "crates/engine"),
+    ("shardscope-engine", "lib/engine"),
     ("shardscope-incident", "crates/incident"),
 ];
 

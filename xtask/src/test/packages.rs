@@ -63,7 +63,7 @@ pub(crate) fn check(project: &Project) -> Result<()> {
         let own: Vec<_> = crates(project, &part)?.difference(&whole).cloned().collect();
         ensure!(
             own.is_empty(),
-            "the tests would build these crates twice; add their other features to crates/test-features: {own:#?}"
+            "the tests would build these crates twice; add their other features to xtask/test-features: {own:#?}"
         );
     }
     let tested: Vec<_> = OF_THE_PAGE.into_iter().flat_map(|name| ["--package", name]).collect();
