@@ -9,14 +9,8 @@ use std::path::{Path, PathBuf};
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
 /// Everything that determines the course of a run, relative to this crate's folder.
-pub(crate) const SOURCES: [&str; 6] = [
-    "../crates/types/src",
-    "../lib/runtime/src",
-    "../lib/engine/src",
-    "../core/src",
-    "src",
-    "../Cargo.lock",
-];
+pub(crate) const SOURCES: [&str; 5] =
+    ["../lib/runtime/src", "../lib/engine/src", "../core/src", "src", "../Cargo.lock"];
 
 /// The first digits of the digest. `sim` is this crate's folder.
 pub(crate) fn source_digest(sim: &Path) -> String {

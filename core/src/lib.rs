@@ -103,7 +103,7 @@
 // disk, guard         rows in atomic batches; the evidence by which an old disk is recognized
 // plant               planted bugs, in builds with that feature
 //
-// The other modules, such as `runtime`, `network` and `event`, come from `shardscope-runtime` and `shardscope-types`.
+// The other modules, such as `runtime`, `network` and `event`, come from `shardscope-runtime`.
 // Items that only the simulator, the server and the tools need are public, but hidden from the documentation.
 
 #![forbid(unsafe_code)]

@@ -18,7 +18,7 @@ const LIMITS: [(&str, &[&str], &[&str]); 4] = [
     (
         "shardscope-core",
         &["shardscope", "openraft-recorder", "openraft-simulator"],
-        &["shardscope-runtime", "shardscope-types"],
+        &["shardscope-runtime"],
     ),
     ("shardscope-server", &["shardscope-engine"], &[]),
     ("shardscope-engine", &["openraft"], &[]),

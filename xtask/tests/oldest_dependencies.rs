@@ -11,14 +11,13 @@ use duct::cmd;
 use serde_json::Value;
 
 /// The packages that become part of other people's builds.
-const PACKAGES: [&str; 7] = [
+const PACKAGES: [&str; 6] = [
     "openraft-recorder",
     "openraft-simulator",
     "shardscope-engine",
     "shardscope-page-server",
     "shardscope-runtime",
     "shardscope-single-file",
-    "shardscope-types",
 ];
 
 #[test]

@@ -1,4 +1,5 @@
-//! What a raft node runs on: tasks, timers and a network, and the checkers of Raft's guarantees.
+//! What a raft node runs on: tasks, timers and a network, the checkers of Raft's guarantees, and the plain data that all
+//! parts of ShardScope share, such as ids, keys and events.
 //!
 //! The same code runs in virtual time and on a real clock. To test an application, use the crate `openraft-simulator`.
 //! This one is for hosts of their own.
@@ -19,11 +20,17 @@
 #![forbid(unsafe_code)]
 
 pub mod checker;
+pub mod event;
+pub mod id;
+pub mod key;
+pub mod majority;
 pub mod network;
+pub mod operation;
 pub mod probe;
 pub mod runtime;
+pub mod status;
+mod time;
+pub mod time_text;
+pub mod trace;
+pub mod traffic;
 pub mod wire;
-
-pub use shardscope_types::{
-    event, id, key, majority, operation, status, time_text, trace, traffic,
-};

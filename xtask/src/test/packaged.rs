@@ -16,14 +16,13 @@ use super::Context;
 use super::tally::{Runner, Tally};
 
 /// The two libraries, and the crates that they depend on.
-const PACKAGES: [&str; 8] = [
+const PACKAGES: [&str; 7] = [
     "openraft-recorder",
     "openraft-simulator",
     "shardscope-engine",
     "shardscope-page-server",
     "shardscope-runtime",
     "shardscope-single-file",
-    "shardscope-types",
     "shardscope-www",
 ];
 

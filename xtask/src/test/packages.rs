@@ -10,7 +10,7 @@ use duct::cmd;
 use xtask::project::Project;
 
 /// What the page is made of, its tests, and their helpers.
-const OF_THE_PAGE: [&str; 8] = [
+const OF_THE_PAGE: [&str; 7] = [
     "shardscope-core",
     "shardscope-engine",
     "shardscope-runtime",
@@ -18,7 +18,6 @@ const OF_THE_PAGE: [&str; 8] = [
     "shardscope-sim",
     "shardscope-single-file",
     "shardscope-tests",
-    "shardscope-types",
 ];
 
 /// These have no native tests, or a build of their own.

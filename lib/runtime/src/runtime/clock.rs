@@ -1,6 +1,6 @@
 //! The clocks of hosts and of simulated nodes.
 
-use shardscope_types::time::Time;
+use crate::time::Time;
 
 /// Drift is in millionths.
 const MILLION: i128 = 1_000_000;

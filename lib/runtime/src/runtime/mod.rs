@@ -52,6 +52,7 @@ use std::rc::Rc;
 use std::task::Waker;
 use std::time::Duration;
 
+pub use crate::time::{Time, nanos};
 pub use clock::{Clock, DRIFT_PPM_MAX};
 pub use context::Owner;
 pub use executor::WakeOrder;
@@ -59,7 +60,6 @@ pub use on_thread::{FutureOnThread, OnThread, on_thread};
 #[cfg(feature = "openraft")]
 pub use raft_runtime::{LocalInstant, RaftRuntime};
 pub use rng::Rng;
-pub use shardscope_types::time::{Time, nanos};
 pub use sleep::Sleep;
 pub use timers::TimerId;
 
