@@ -44,6 +44,7 @@
 
 // The modules, from the outside in. No module imports one above it.
 //
+// replay_study   replays a run with many seeds, on all cores
 // challenge_test measures a reader's cluster against the requirements of a challenge
 // lesson_endings plays both runs of a lesson
 // engine         sessions, runs, recordings, replays and scripts: those of the engine, for this cluster
@@ -69,6 +70,9 @@ mod narrator;
 mod observer;
 mod options;
 mod phase;
+#[cfg(not(target_arch = "wasm32"))]
+#[doc(hidden)]
+pub mod replay_study;
 mod scenario;
 mod simulation;
 mod stage;

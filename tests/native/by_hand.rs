@@ -3,11 +3,11 @@
 use std::time::Duration;
 
 use shardscope_core::runtime::{Runtime, WakeOrder};
-use shardscope_sentences::StepChecker;
 use shardscope_sim::view::Interruption;
 use shardscope_sim::{
     Command, HotKeys, Key, Load, NodeId, Options, Script, Session, ShardId, Simulation,
 };
+use shardscope_tests::sentences::StepChecker;
 
 /// A person who gives commands on the page, with a checker of all that the page shows meanwhile.
 struct Reader {

@@ -5,7 +5,7 @@
 //! another node there.
 
 use shardscope_core::runtime::{Runtime, WakeOrder};
-use shardscope_replay_study::ReplayStudy;
+use shardscope_sim::replay_study::ReplayStudy;
 use shardscope_sim::{CauseSearch, Options, Recording, ReportSection, Scenario, Symptom};
 
 use crate::run::run;

@@ -4,9 +4,9 @@ use std::time::Duration;
 
 use shardscope_core::runtime::{Runtime, WakeOrder};
 use shardscope_engine::cluster::SimulatedCluster as _;
-use shardscope_sentences::StepChecker;
 use shardscope_sim::view::RoleView;
 use shardscope_sim::{Command, NodeId, Options, Scenario, Script, Session, ShardId, Simulation};
+use shardscope_tests::sentences::StepChecker;
 
 const SHARD: ShardId = ShardId(1);
 

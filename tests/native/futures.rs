@@ -3,7 +3,7 @@
 //! A replay can switch seeds at the start or at any later moment. The delays between commands stay the same, and so do
 //! the random choices before that moment.
 
-use shardscope_replay_study::ReplayStudy;
+use shardscope_sim::replay_study::ReplayStudy;
 use shardscope_sim::{Options, Recording, Run, Scenario, StopConditions};
 
 use crate::run::run;

@@ -4,10 +4,10 @@
 use std::time::Duration;
 
 use shardscope_core::runtime::nanos;
-use shardscope_sentences::StepChecker;
 use shardscope_sim::{
     Options, Run, SCENARIOS, Scenario, Script, SeekTarget, Session, Simulation, StopConditions,
 };
+use shardscope_tests::sentences::StepChecker;
 
 const LIMIT: Duration = Duration::from_secs(30);
 /// Time after the end of a script, in which late violations still count.

@@ -1,11 +1,11 @@
 //! What the narrator tells. The checker of sentences compares each step with the events and the view at its moment.
 
 use shardscope_runtime::time_text::span;
-use shardscope_sentences::StepChecker;
 use shardscope_sim::view::View;
 use shardscope_sim::{
     Command, Key, Options, Scenario, Script, SeekTarget, Session, Simulation, StopConditions,
 };
+use shardscope_tests::sentences::StepChecker;
 
 /// The steps that were the headline of a run, each with its topic, without those of the phases.
 struct Story {

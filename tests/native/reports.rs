@@ -1,6 +1,6 @@
 //! The reports of the incidents in `docs/incidents`: their facts, and the changes that they recommend.
 
-use shardscope_replay_study::{REPORT_SEEDS, ReplayStudy};
+use shardscope_sim::replay_study::{REPORT_SEEDS, ReplayStudy};
 use shardscope_sim::view::ActivityKind;
 use shardscope_sim::{
     MeasuredReplay, MessageKind, Options, ReplayFindings, ReplayPlan, Report, ScriptFile, Setting,

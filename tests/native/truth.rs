@@ -3,12 +3,12 @@
 use std::time::Duration;
 
 use shardscope_runtime::time_text::span;
-use shardscope_sentences::check_sentences;
 use shardscope_sim::view::{Interruption, InterruptionKind, Obstacle, Outage, Statement, View};
 use shardscope_sim::{
     Event, EventKind, Options, Recording, ReplayComparison, ReplayOutcome, ReplayPlan,
     ReplaySummary, Scenario, Script, Simulation,
 };
+use shardscope_tests::sentences::check_sentences;
 
 use crate::run::{run, try_run};
 

@@ -6,8 +6,8 @@ use base64::Engine;
 use base64::prelude::BASE64_URL_SAFE_NO_PAD;
 use flate2::Compression;
 use flate2::write::DeflateEncoder;
-use shardscope_replay_study::LOCAL_PAGE;
 use shardscope_sim::Recording;
+use shardscope_sim::replay_study::LOCAL_PAGE;
 
 /// Returns a link that opens the end of the run.
 #[must_use]

@@ -2,7 +2,7 @@
 
 use openraft_recorder::Recording;
 use shardscope_incident::Incident;
-use shardscope_sentences::{FilmChecker, SentenceCheck};
+use shardscope_tests::sentences::{FilmChecker, SentenceCheck};
 
 /// Compares the page's statements with the records, after each major event and every 20 ms.
 #[must_use]

@@ -7,9 +7,9 @@
 mod cold;
 mod faults;
 
-use shardscope_sentences::check_sentences;
 use shardscope_sim::view::InterruptionKind;
 use shardscope_sim::{Answer, Command, EventKind, Options, ReadFrom, ShardId, Simulation};
+use shardscope_tests::sentences::check_sentences;
 
 use crate::run::{continue_with, run};
 use crate::user_reports::{count, observe};

@@ -7,9 +7,9 @@ mod scripted;
 use std::time::Duration;
 
 use shardscope_engine::cluster::SimulatedCluster as _;
-use shardscope_sentences::{check_interruptions, check_sentences};
 use shardscope_sim::view::{Interruption, InterruptionKind};
 use shardscope_sim::{Options, ReplayFindings, ReplayPlan, Report, Simulation};
+use shardscope_tests::sentences::{check_interruptions, check_sentences};
 
 use crate::run::try_run;
 

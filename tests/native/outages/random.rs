@@ -1,9 +1,9 @@
 //! Random scripts with overlapping faults, on one shard and on several.
 
 use shardscope_core::runtime::{Rng, Runtime, WakeOrder};
-use shardscope_sentences::check_sentences;
 use shardscope_sim::Options;
 use shardscope_sim::view::Interruption;
+use shardscope_tests::sentences::check_sentences;
 
 use super::replays_itself;
 use crate::run::try_run;

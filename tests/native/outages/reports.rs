@@ -1,7 +1,7 @@
 //! Internal limits do not change a report's conclusions, and a report claims no more than its replays show.
 
-use shardscope_replay_study::ReplayStudy;
 use shardscope_runtime::time_text::clock;
+use shardscope_sim::replay_study::ReplayStudy;
 use shardscope_sim::view::InterruptionKind;
 use shardscope_sim::{Options, Prevention, ReplayFindings, ReplayPlan, Report};
 

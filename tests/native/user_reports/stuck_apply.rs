@@ -5,8 +5,8 @@
 //! that wait to be applied, and stores no entry and no vote meanwhile. The page names that reason, and neither `T1` nor
 //! `T9` counts on such a replica.
 
-use shardscope_sentences::check_sentences;
 use shardscope_sim::{EventKind, OperationOutcome, Options, Simulation};
+use shardscope_tests::sentences::check_sentences;
 
 use crate::run::{continue_with, run};
 use crate::single_client::{events_since, last_seq};

@@ -11,7 +11,7 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use clap::Parser;
-use shardscope_replay_study::{LOCAL_PAGE, ReplayStudy};
+use shardscope_sim::replay_study::{LOCAL_PAGE, ReplayStudy};
 use shardscope_sim::{Plant, Recording, ReplayFindings, Report, Run};
 
 use super::coverage::Coverage;
@@ -23,7 +23,7 @@ use super::script::RunScript;
 use super::settings::{RunMode, RunSettings};
 use super::verdict::Verdict;
 use crate::link::link;
-use shardscope_sentences::{SentenceCheck, check_sentences};
+use shardscope_tests::sentences::{SentenceCheck, check_sentences};
 
 const EXAMPLES: &str = "Examples:
   cargo xtask swarm                          run seeds 1 to 200

@@ -10,11 +10,10 @@ use duct::cmd;
 use xtask::project::Project;
 
 /// What the page is made of, its tests, and their helpers.
-const OF_THE_PAGE: [&str; 7] = [
+const OF_THE_PAGE: [&str; 6] = [
     "shardscope-core",
     "shardscope-engine",
     "shardscope-runtime",
-    "shardscope-sentences",
     "shardscope-sim",
     "shardscope-single-file",
     "shardscope-tests",

@@ -12,7 +12,7 @@ use std::time::Duration;
 use clap::Args;
 use shardscope_engine::cluster::RunOptions as _;
 use shardscope_io::{harmless, read_at_most};
-use shardscope_replay_study::{REPORT_SEEDS, ReplayStudy};
+use shardscope_sim::replay_study::{REPORT_SEEDS, ReplayStudy};
 use shardscope_sim::{
     Checkpoint, ComparedEvent, Difference, Event, Options, Recording, ReplayPlan, Report, Run,
     RunOutcome, RunSummary, ScriptFile, Simulation, Time, VERSION,

@@ -1,10 +1,8 @@
 //! `shardscope run FILE --likely | --decided | --what-if …`: replays the commands of a recording with many seeds,
 //! on all cores, and compares the outcomes.
 //!
-//! `shardscope_sim` defines the questions and derives the answers. This crate runs the replays and formats
-//! the answers.
-
-#![forbid(unsafe_code)]
+//! The engine defines the questions and derives the answers. This module runs the replays and formats the answers. Each
+//! replay has a thread to itself, so it stays deterministic.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -12,13 +10,13 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Mutex, OnceLock, mpsc};
 use std::thread;
 
-use shardscope_runtime::time_text::{clock, seconds, span};
-use shardscope_sim::{
+use crate::{
     CauseSearch, ChangedReplays, ConfidenceInterval, Countermeasure, DecisionSearch,
     DistinguishingEvent, MeasuredReplay, Prevention, Question, Recording, ReplayComparison,
     ReplayFindings, ReplayOutcome, ReplayPlan, ReplaySummary, Report, ReportSection, Run,
     SeekTarget, StopConditions,
 };
+use shardscope_runtime::time_text::{clock, seconds, span};
 
 /// What the lengths in a summary of replays mean.
 const BASIS: &str = "each run counts with its longest outage, or with a longer time without a working leader in which no write was waiting for a while\n";

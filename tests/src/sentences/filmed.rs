@@ -2,8 +2,8 @@
 
 use shardscope_engine::cluster::Filmed;
 
-use crate::ledger::Ledger;
-use crate::{SLICE_NS, SentenceCheck, claims};
+use super::ledger::Ledger;
+use super::{SLICE_NS, SentenceCheck, claims};
 
 /// Compares the page's statements with the events, after each major event and every 20 ms.
 #[derive(Default)]

@@ -29,8 +29,6 @@
 //! - A replica that applies no entries and has been sent a snapshot does not count towards a quorum, because it stores
 //!   nothing.
 
-#![forbid(unsafe_code)]
-
 mod band;
 mod claims;
 mod figures;
