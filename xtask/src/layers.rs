@@ -10,8 +10,13 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context, Result, bail, ensure};
 use duct::cmd;
 
+use crate::package::folders_below;
+
 /// The folders that have a crate in each of their own folders.
-const FOLDERS_OF_CRATES: [&str; 4] = ["", "crates", "examples", "lib"];
+const FOLDERS_OF_CRATES: [&str; 4] = ["", "crates", "examples", LIB];
+
+/// The crates in this folder depend on none of ours outside it.
+const LIB: &str = "lib";
 
 /// A package, how the names of packages begin that it must not need, and the exceptions.
 const LIMITS: [(&str, &[&str], &[&str]); 4] = [
@@ -42,6 +47,9 @@ pub(crate) fn check(root: &Path) -> Result<()> {
         }
     }
     for folder in crates(root)? {
+        if folder.starts_with(LIB) {
+            check_lib(root, &folder)?;
+        }
         let cycle = Vec::from_iter(cycle(imports(&root.join(&folder).join("src"))?)).join(", ");
         ensure!(
             cycle.is_empty(),
@@ -50,6 +58,16 @@ pub(crate) fn check(root: &Path) -> Result<()> {
         );
     }
     Ok(())
+}
+
+fn check_lib(root: &Path, folder: &Path) -> Result<()> {
+    let options = ["--all-features", "--target=all", "--edges=normal,build,dev", "--prefix=none"];
+    let tree = cmd("cargo", ["tree"].iter().chain(&options)).dir(root.join(folder));
+    let needed = folders_below(root, &tree.read().context("cargo tree failed")?);
+    match needed.iter().find(|other| !Path::new(other).starts_with(LIB)) {
+        Some(other) => bail!("{} must not need {other}, which is outside {LIB}", folder.display()),
+        None => Ok(()),
+    }
 }
 
 /// The first dependency in the output of `cargo tree` whose name begins with one of `forbidden`, and is not `allowed`.

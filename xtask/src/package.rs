@@ -79,7 +79,7 @@ fn crates_of(project: &Project) -> Result<Vec<String>> {
 }
 
 /// The folders below `root` in lines such as `shardscope-core v0.1.0 (/checkout/core)`.
-fn folders_below(root: &Path, tree: &str) -> Vec<String> {
+pub(crate) fn folders_below(root: &Path, tree: &str) -> Vec<String> {
     let folders = tree.lines().filter_map(|line| {
         let (_, path) = line.split_once(" (")?;
         let path = PathBuf::from(path.split_once(')')?.0);

@@ -8,6 +8,7 @@ use duct::{Expression, cmd};
 use xtask::process;
 use xtask::project::Project;
 
+use super::old_programs::RELEASE;
 use super::tally::{Runner, Tally};
 use super::unit_tests::without_optimization;
 use super::{Context, Selection, declarations, history, packages};
@@ -48,7 +49,7 @@ pub(crate) const DATABASES_MANIFEST: &str = "tests/databases/Cargo.toml";
 const DATABASES: [&str; 5] = [EXAMPLE[0], DATABASES_MANIFEST, EXAMPLE[2], EXAMPLE[3], EXAMPLE[4]];
 
 /// The commits of the servers whose folders a test opens: the first one, and the last release.
-const OLD_COMMITS: [&str; 2] = ["9a94c08", "ff79de34"];
+const OLD_COMMITS: [&str; 2] = ["9a94c08", RELEASE];
 /// The names of the tests that need that server contain this.
 const UPGRADE_TESTS: &str = "upgrade::";
 /// The names of the slowest tests contain one of these. They run only at night.
