@@ -176,8 +176,7 @@ impl Request {
 /// Maximum number of pairs in one reply to a scan. Such a page takes about as long to send as a
 /// snapshot of a small shard. (TiKV limits a raw scan to 10,240 pairs; its clients ask for 256 at a
 /// time.)
-#[doc(hidden)]
-pub const PAGE_PAIRS_MAX: usize = 256;
+pub(crate) const PAGE_PAIRS_MAX: usize = 256;
 
 /// A shard and its leader, as far as the sender knows.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -376,8 +375,7 @@ pub struct ShardLoad {
 }
 
 /// Maximum number of samples in one [`ShardLoad`] (TiKV: `split.sample-num`).
-#[doc(hidden)]
-pub const SAMPLES_MAX: usize = 20;
+pub(crate) const SAMPLES_MAX: usize = 20;
 
 /// Size of a descriptor in a message.
 const DESCRIPTOR_BYTES: u64 = 96;

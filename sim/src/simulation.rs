@@ -20,8 +20,7 @@ use crate::observer::{Narration, Observer, SceneDetails, Violation, shard_withou
 use crate::options::Options;
 use crate::scenario::{Challenge, Lesson, Phases};
 use crate::view::{
-    AvailabilityChange, CauseView, EventView, Interruption, MessageDiagram, Outage, OutcomeView,
-    View,
+    AvailabilityChange, CauseView, Interruption, MessageDiagram, Outage, OutcomeView, View,
 };
 use shardscope_core::client::Client;
 use shardscope_core::event::{Event, EventKind};
@@ -431,13 +430,6 @@ impl Simulation {
     #[must_use]
     pub fn major_events_since(&self, seq: u64) -> Vec<Event> {
         self.cluster.trace.major_since(seq, EVENTS_MAX)
-    }
-
-    /// The events of [`major_events_since`](Self::major_events_since) as the page lists them.
-    #[must_use]
-    #[doc(hidden)]
-    pub fn event_views_since(&self, seq: u64) -> Vec<EventView> {
-        self.major_events_since(seq).iter().map(EventView::from).collect()
     }
 
     /// A summary for comparisons with other runs.

@@ -4,7 +4,7 @@ use std::time::SystemTime;
 
 /// The current date in UTC, such as `2026-01-31`.
 #[must_use]
-pub fn today() -> String {
+pub(crate) fn today() -> String {
     let since = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
     date(since.as_secs() / 86_400)
 }

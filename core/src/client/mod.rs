@@ -46,7 +46,7 @@ const OPERATION_BUDGET: Duration = Duration::from_secs(30);
 /// First and longest pause before a retry, in nanoseconds. The pause doubles each time.
 const PAUSE_NS: (u64, u64) = (2_000_000, 64_000_000);
 /// Maximum number of queued tasks.
-pub const QUEUE_MAX: usize = 1 << 16;
+pub(crate) const QUEUE_MAX: usize = 1 << 16;
 
 /// A handle on a client; cheap to clone.
 #[derive(Clone)]

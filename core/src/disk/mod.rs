@@ -208,8 +208,7 @@ impl<K: Ord + Copy + 'static, V: 'static> Disk<K, V> {
     /// Like [`Self::write_durable`], but also calls `durable` at that moment. These calls happen in
     /// the order of the writes, while the waiting tasks may resume in any order. If the node
     /// crashes or the future is dropped first, `durable` is not called.
-    #[doc(hidden)]
-    pub fn write_durable_then<F: FnOnce() + 'static>(
+    pub(crate) fn write_durable_then<F: FnOnce() + 'static>(
         &self,
         batch: Batch<K, V>,
         durable: F,
@@ -353,8 +352,7 @@ impl<K: Ord + Copy + 'static, V: 'static> Disk<K, V> {
     }
 
     /// Whether all written rows are durable.
-    #[doc(hidden)]
-    pub fn is_flushed(&self) -> bool {
+    pub(crate) fn is_flushed(&self) -> bool {
         let inner = self.0.borrow();
         inner.flushing.is_empty() && inner.waiting.is_empty()
     }

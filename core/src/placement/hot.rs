@@ -59,14 +59,13 @@ impl HotStreak {
     }
 
     /// Whether the shard is hot.
-    pub fn is_hot(&self) -> bool {
+    pub(crate) fn is_hot(&self) -> bool {
         self.0.len() == REPORTS
     }
 }
 
 /// The best key at which to split `range`, judged by the samples; `None` if no key is good enough.
-#[doc(hidden)]
-pub fn best_split_key(range: &KeyRange, samples: &[KeyRange]) -> Option<Key> {
+pub(crate) fn best_split_key(range: &KeyRange, samples: &[KeyRange]) -> Option<Key> {
     if samples.len() < SAMPLES_MIN {
         return None;
     }

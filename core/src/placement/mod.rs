@@ -70,21 +70,17 @@ use std::sync::Arc;
 use std::time::Duration;
 
 pub use crate::operator::{DrainProgress, Layout, MERGED_KEYS_MAX, MergeError};
+pub use crate::operator::{OperatorRequest, RequestRecord, RequestRefusal, RequestResult};
 pub use health::NodeState;
 pub use policy::Policy;
 pub use store::PlacementDisk;
 #[doc(hidden)]
-pub use {
-    crate::operator::{OperatorRequest, RequestRecord, RequestRefusal, RequestResult},
-    plan::LEARNER_LAG_MAX,
-    quorum::voters_after,
-    store::first_rows,
-};
+pub use {plan::LEARNER_LAG_MAX, quorum::voters_after, store::first_rows};
 
 use crate::event::EventKind;
 use crate::guard::{GuardMessage, Ledger};
 use crate::id::{NodeId, ShardId};
-use crate::key::{Descriptor, Key, Member};
+use crate::key::{Descriptor, Key};
 use crate::message::{Message, OrderReply, PlacementOrder, ShardLocation};
 use crate::network::{Envelope, Network};
 use crate::runtime::{Owner, Runtime};
@@ -220,22 +216,11 @@ impl Placement {
         fn request_split(shard: ShardId, key: Key) -> ShardId;
         /// Sets the target layout of `shard`. The change starts once the layout is durable.
         fn set_layout(shard: ShardId, layout: Layout);
-        /// Orders a transfer of leadership to `member`, without retries. It replaces an earlier one that has not been
-        /// ordered yet. Once it has succeeded, the balancer gives the old leader's node no leadership for 30 s, or until it
-        /// has restarted.
-        fn transfer(shard: ShardId, member: Member);
-        /// Requests a merge of two adjacent shards that have `keys` keys together. The one with the smaller keys remains,
-        /// on its nodes.
-        ///
-        /// Placement makes one attempt, once the request is durable. The outcome is the event `MergeCompleted` or
-        /// `MergeCancelled`. If placement crashes before the request is durable, neither follows.
+        /// Checks a request and starts it. Returns the request's ticket, and the new shard of a split.
         ///
         /// # Errors
-        /// [`MergeError`] says why the shards cannot be merged now.
-        fn request_merge(one: ShardId, other: ShardId, keys: u64) -> Result<(), MergeError>;
-        /// Takes a node out of service, or returns it. Placement moves the leaderships and replicas of such a node to
-        /// others, and gives it no new ones. A replica stays until another node can take it.
-        fn set_draining(node: NodeId, is_draining: bool);
+        /// [`RequestRefusal`] says why placement cannot start it now.
+        fn submit(request: OperatorRequest) -> Result<(u64, Option<ShardId>), RequestRefusal>;
         /// Whether an operator has taken the node out of service. It need not be empty yet.
         fn is_draining(node: NodeId) -> bool;
         /// The progress of all nodes that are out of service.
@@ -293,7 +278,6 @@ impl Placement {
 
 // For the hosts.
 forward! { hidden
-    fn submit(request: OperatorRequest) -> Result<(u64, Option<ShardId>), RequestRefusal>;
     fn check(request: &OperatorRequest) -> Result<(), RequestRefusal>;
     fn requests() -> Arc<Vec<RequestRecord>>;
     fn is_up() -> bool;

@@ -9,7 +9,6 @@ use super::state::{State, Task};
 use super::{OperatorRequest, Placement, RequestResult};
 use crate::event::{EventKind, PlacementStep, Refusal};
 use crate::id::{NodeId, ShardId};
-use crate::key::Member;
 use crate::message::{OrderReply, PlacementOrder};
 
 /// Delay before placement asks who leads. It doubles each time, until the transfer is overdue.
@@ -17,12 +16,6 @@ const POLL_DELAY: Duration = Duration::from_millis(20);
 const OVERDUE_AFTER: Duration = Duration::from_secs(4);
 
 impl State {
-    pub(super) fn transfer(&mut self, shard: ShardId, to: Member) {
-        self.accept(&OperatorRequest::Transfer(shard, to.node));
-        self.store.commit_requests();
-        self.spawn_transfer(shard, to.node, false);
-    }
-
     /// The target and the ticket of the shard's open transfer.
     fn open_transfer(&self, shard: ShardId) -> Option<(NodeId, Option<u64>)> {
         self.open_requests().into_iter().find_map(|it| match it.request {

@@ -32,7 +32,7 @@ impl LogStore {
     }
 
     /// Deletes the last entry.
-    pub fn drop_last(&self) {
+    pub(crate) fn drop_last(&self) {
         if let Some(last) = self.last() {
             let mut batch = NodeBatch::default();
             let first = self.replica.row(Part::Entry(last.index));

@@ -140,8 +140,7 @@ pub fn first_vote(replica: ReplicaId, given: Option<Vote>) -> Vote {
 /// Whether a replica still has its initial vote. Then it has not campaigned, voted for another replica, or
 /// heard from a leader.
 #[must_use]
-#[doc(hidden)]
-pub fn has_first_vote(disk: &NodeDisk, replica: ReplicaId) -> bool {
+pub(crate) fn has_first_vote(disk: &NodeDisk, replica: ReplicaId) -> bool {
     let initial = Vote::new(INITIAL_TERM, replica);
     matches!(disk.get(&replica.row(Part::Vote)), Some(Row::Vote(vote)) if vote == initial)
 }
@@ -152,8 +151,7 @@ pub fn has_first_vote(disk: &NodeDisk, replica: ReplicaId) -> bool {
 /// is already initialized or destroyed. Then the split is late or applied again (TiKV: `check_need_skip` in
 /// `fsm/apply.rs`).
 #[must_use]
-#[doc(hidden)]
-pub fn vote_of_child(disk: &NodeDisk, child: ReplicaAddress) -> Option<Vote> {
+pub(crate) fn vote_of_child(disk: &NodeDisk, child: ReplicaAddress) -> Option<Vote> {
     let ReplicaAddress { shard, replica, .. } = child;
     if min_replica_id(disk).is_some_and(|min| replica < min)
         || is_damaged(disk, replica)
@@ -178,8 +176,7 @@ pub fn vote_of_child(disk: &NodeDisk, child: ReplicaAddress) -> Option<Vote> {
 
 /// The membership of a split's new shard: that of the parent with the new replica id of each node.
 #[must_use]
-#[doc(hidden)]
-pub fn child_membership(parent: &Membership, split: &Split) -> Membership {
+pub(crate) fn child_membership(parent: &Membership, split: &Split) -> Membership {
     let new_id = |at: &ReplicaNode| {
         split.replicas.iter().find(|(node, _)| *node == at.node).map(|(_, replica)| *replica)
     };

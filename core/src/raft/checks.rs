@@ -75,7 +75,7 @@ impl RaftHandle {
     ///
     /// # Errors
     /// The reason why it cannot. Nothing has changed.
-    pub async fn check_transfer_target(&self, to: ReplicaId) -> Result<(), Refusal> {
+    pub(crate) async fn check_transfer_target(&self, to: ReplicaId) -> Result<(), Refusal> {
         self.check_voter(to)?;
         if to == self.address.replica {
             return Ok(());
@@ -182,19 +182,19 @@ impl RaftHandle {
     }
 
     /// Number of entries that the replica knows to be committed and has not applied.
-    pub fn unapplied(&self) -> u64 {
+    pub(crate) fn unapplied(&self) -> u64 {
         let committed = self.raft.metrics().borrow_watched().local_committed;
         committed.map_or(0, |id| id.index).saturating_sub(self.machine.applied_index())
     }
 
     /// Number of entries in the log that the replica has not applied.
-    pub fn unfinished(&self) -> u64 {
+    pub(crate) fn unfinished(&self) -> u64 {
         let last_log = self.raft.metrics().borrow_watched().last_log_index;
         last_log.unwrap_or(0).saturating_sub(self.machine.applied_index())
     }
 
     /// The index of the last applied entry, if there are committed entries after it.
-    pub fn apply_backlog(&self) -> Option<u64> {
+    pub(crate) fn apply_backlog(&self) -> Option<u64> {
         let metrics = self.raft.metrics();
         let metrics = metrics.borrow_watched();
         let index = |id: Option<LogId>| id.map_or(0, |id| id.index);
@@ -210,7 +210,7 @@ impl RaftHandle {
 
     /// Whether the replica leads and may change its shard. A leader that has applied its own removal may only
     /// transfer its leadership.
-    pub fn can_execute_orders(&self) -> bool {
+    pub(crate) fn can_execute_orders(&self) -> bool {
         self.leads_a_quorum() && !self.machine.is_removed()
     }
 
@@ -218,7 +218,7 @@ impl RaftHandle {
     /// that, its lease has expired, and there may be another leader (etcd: `CheckQuorum`).
     ///
     /// A leader that started a transfer that long ago also counts as deposed if there is no new leader.
-    pub fn leads_a_quorum(&self) -> bool {
+    pub(crate) fn leads_a_quorum(&self) -> bool {
         self.leads_a_quorum_despite(Duration::ZERO)
     }
 
@@ -291,7 +291,7 @@ impl RaftHandle {
     }
 
     /// Whether the replica has started to transfer its leadership since it became leader.
-    pub fn is_transferring(&self) -> bool {
+    pub(crate) fn is_transferring(&self) -> bool {
         self.transfer_started.get().is_some_and(|at| Some(at) > self.role_since.get())
     }
 

@@ -148,7 +148,7 @@ impl<K: Ord + Copy + Hash, V: Copy + Hash> ChunkedMap<K, V> {
     }
 
     /// Removes the first pair, and returns it.
-    pub fn pop_first(&mut self) -> Option<(K, V)> {
+    pub(crate) fn pop_first(&mut self) -> Option<(K, V)> {
         let first = self.first()?;
         self.remove(&first.0);
         Some(first)

@@ -49,7 +49,7 @@ impl Compaction {
         }
     }
 
-    pub fn set_leads(&self, leads: bool) {
+    pub(crate) fn set_leads(&self, leads: bool) {
         self.leads.set(leads);
         if !leads {
             self.receivers.take();
@@ -57,12 +57,12 @@ impl Compaction {
     }
 
     /// Records that a snapshot up to `index` is durable.
-    pub fn snapshot_taken(&self, index: u64) {
+    pub(crate) fn snapshot_taken(&self, index: u64) {
         self.purge_goal.set(index.saturating_sub(self.log_kept));
     }
 
     /// Whether the next snapshot has to wait while the log is purged up to `purged`.
-    pub fn must_wait(&self, purged: u64) -> bool {
+    pub(crate) fn must_wait(&self, purged: u64) -> bool {
         self.leads.get() && purged < self.purge_goal.get()
     }
 

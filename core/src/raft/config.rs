@@ -9,8 +9,7 @@ use openraft::{Config, SnapshotPolicy, StepDownPolicy};
 /// time.
 ///
 /// A follower with a stuck apply loop keeps storing entries and voting, because its shard may need its log.
-#[doc(hidden)]
-pub const UNAPPLIED_MAX: u64 = 1 << 14;
+pub(crate) const UNAPPLIED_MAX: u64 = 1 << 14;
 
 /// Size of OpenRaft's queue to the apply loop, in commands. OpenRaft answers no message while the queue is full, so it
 /// must never fill up. [`UNAPPLIED_MAX`] ensures that, since each entry adds at most one command. The remaining

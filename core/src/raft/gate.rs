@@ -14,7 +14,7 @@ pub struct Gate {
 
 impl Gate {
     /// Whether it is closed.
-    pub fn is_closed(&self) -> bool {
+    pub(crate) fn is_closed(&self) -> bool {
         self.closed.get()
     }
 

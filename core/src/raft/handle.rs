@@ -127,18 +127,18 @@ impl RaftHandle {
     }
 
     /// Starts or stops the replica's timers. Without them it neither campaigns nor sends heartbeats.
-    pub fn set_ticking(&self, on: bool) {
+    pub(crate) fn set_ticking(&self, on: bool) {
         self.raft.runtime_config().tick(on);
         self.set_elections(on);
     }
 
     /// Starts or stops a leader's heartbeats.
-    pub fn set_heartbeats(&self, on: bool) {
+    pub(crate) fn set_heartbeats(&self, on: bool) {
         self.raft.runtime_config().heartbeat(on);
     }
 
     /// Sets whether the replica campaigns after an election timeout.
-    pub fn set_elections(&self, on: bool) {
+    pub(crate) fn set_elections(&self, on: bool) {
         self.set_timer(ElectionTimer { is_on: on, ..self.timer.get() });
     }
 
@@ -162,7 +162,7 @@ impl RaftHandle {
     }
 
     /// The newest membership in the log. Raft uses a membership as soon as it is appended.
-    pub fn newest_membership(&self) -> Membership {
+    pub(crate) fn newest_membership(&self) -> Membership {
         let metrics = self.raft.metrics();
         let metrics = metrics.borrow_watched();
         metrics.membership_config.membership().clone()
@@ -262,7 +262,7 @@ impl RaftHandle {
 
     /// Proposes an entry and waits until this replica has applied it, at most for `timeout`. Returns the
     /// entry's term and its result.
-    pub async fn propose(
+    pub(crate) async fn propose(
         &self,
         proposal: Proposal,
         timeout: Duration,
@@ -273,7 +273,7 @@ impl RaftHandle {
     }
 
     /// Waits until a read of this leader's applied state is linearizable. Returns the proof.
-    pub async fn read_barrier(
+    pub(crate) async fn read_barrier(
         &self,
         policy: ReadPolicy,
         timeout: Duration,
@@ -294,12 +294,16 @@ impl RaftHandle {
 
     /// The read index: a replica that has applied this entry can serve a read that arrives now. Only a leader
     /// answers.
-    pub async fn read_index(&self, policy: ReadPolicy) -> Result<u64, ReadError> {
+    pub(crate) async fn read_index(&self, policy: ReadPolicy) -> Result<u64, ReadError> {
         Ok(self.linearizer(policy).await?.0.read_log_id().index())
     }
 
     /// Returns once this replica has applied the entry at `index`.
-    pub async fn wait_until_applied(&self, index: u64, timeout: Duration) -> Result<(), ReadError> {
+    pub(crate) async fn wait_until_applied(
+        &self,
+        index: u64,
+        timeout: Duration,
+    ) -> Result<(), ReadError> {
         let wait = self.raft.wait(None);
         let applied = wait.applied_index_at_least(Some(index), "a follower's read");
         match C::timeout(timeout, applied).await {
@@ -369,7 +373,7 @@ impl RaftHandle {
     }
 
     /// Adds a learner on `node`.
-    pub async fn add_learner(
+    pub(crate) async fn add_learner(
         &self,
         epoch: Epoch,
         replica: ReplicaId,
@@ -380,7 +384,7 @@ impl RaftHandle {
     }
 
     /// Makes learners voters, if the voters have a live quorum before and after.
-    pub async fn promote(
+    pub(crate) async fn promote(
         &self,
         epoch: Epoch,
         replicas: BTreeSet<ReplicaId>,
@@ -412,7 +416,7 @@ impl RaftHandle {
     }
 
     /// Leaves a joint configuration for its newer half.
-    pub async fn leave_joint(&self, epoch: Epoch) -> Result<(), WriteError> {
+    pub(crate) async fn leave_joint(&self, epoch: Epoch) -> Result<(), WriteError> {
         // OpenRaft flattens a joint configuration when the next change adds nobody.
         self.change(epoch, ChangeMembers::AddVoterIds(BTreeSet::new()), false).await
     }
@@ -440,7 +444,7 @@ impl RaftHandle {
     }
 
     /// Whether the replica believes that it leads. There may be a newer leader.
-    pub fn is_leader(&self) -> bool {
+    pub(crate) fn is_leader(&self) -> bool {
         self.raft.is_leader()
     }
 
@@ -468,12 +472,12 @@ impl RaftHandle {
     }
 
     /// For a leader: the latest time at which a quorum still accepted its leadership, by its node's clock.
-    pub fn last_quorum_ack(&self) -> Option<LocalInstant> {
+    pub(crate) fn last_quorum_ack(&self) -> Option<LocalInstant> {
         self.raft.metrics().borrow_watched().last_quorum_acked.map(|at| *at)
     }
 
     /// Calls `changed` with role and term, now and after each change, until the replica stops.
-    pub async fn watch_role(self, mut changed: impl FnMut(Role, u64)) {
+    pub(crate) async fn watch_role(self, mut changed: impl FnMut(Role, u64)) {
         let mut watch = self.raft.server_metrics();
         let role_since = Rc::clone(&self.role_since);
         // The handle must not keep its own raft alive.
@@ -496,7 +500,7 @@ impl RaftHandle {
 
     /// Waits until a restarted replica has its role again, at most for `timeout`. A leader has it again when
     /// a quorum has answered it.
-    pub async fn wait_for_role(&self, timeout: Duration) {
+    pub(crate) async fn wait_for_role(&self, timeout: Duration) {
         // The metrics show term 0 until OpenRaft has read the vote.
         self.wait_until_serving(timeout, |metrics| metrics.current_term > 0).await;
     }

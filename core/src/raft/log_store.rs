@@ -101,7 +101,7 @@ impl LogStore {
     }
 
     /// Returns once everything written to the node's disk so far is durable.
-    pub async fn wait_until_durable(&self) {
+    pub(crate) async fn wait_until_durable(&self) {
         self.disk.write_durable(NodeBatch::default()).await;
     }
 

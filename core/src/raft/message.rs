@@ -217,7 +217,7 @@ impl Rpc {
     }
 
     /// The promise that a positive reply makes; `None` if it promises nothing that must be durable.
-    pub fn asks_to_promise(&self) -> Option<Promise> {
+    pub(crate) fn asks_to_promise(&self) -> Option<Promise> {
         match self {
             Self::Append(r) => {
                 let last = r.entries.last().map(|entry| entry.log_id).or(r.prev_log_id);
@@ -248,14 +248,14 @@ impl Rpc {
 
     /// Whether this is a request for a vote that a leader's lease forbids. A leader that transfers its
     /// leadership gives up its lease, so it forbids no vote.
-    pub fn challenges_leader(&self) -> bool {
+    pub(crate) fn challenges_leader(&self) -> bool {
         matches!(self, Self::Vote(r) | Self::PreVote(r) if !r.leadership_transfer)
     }
 }
 
 impl RaftReply {
     /// Whether it gives the promise that was `asked` for.
-    pub fn promises(&self, asked: &Promise) -> bool {
+    pub(crate) fn promises(&self, asked: &Promise) -> bool {
         match (self, asked) {
             (
                 Self::Append(AppendEntriesResponse::Success)

@@ -138,7 +138,7 @@ fn deletion(from: &Bound<RowKey>, to: &Bound<RowKey>) -> Option<RowFact> {
 }
 
 /// A log id as plain data; zeros for `None`.
-pub fn point(at: Option<&LogId>) -> LogPoint {
+pub(crate) fn point(at: Option<&LogId>) -> LogPoint {
     at.map_or_else(LogPoint::default, |at| LogPoint { term: at.leader_id.term, index: at.index })
 }
 

@@ -14,7 +14,7 @@ use crate::traffic::Endpoint;
 pub const NODE: ReplicaId = ReplicaId(0);
 
 /// Sets the smallest replica id that the disk accepts.
-pub fn put_min_replica_id(batch: &mut NodeBatch, id: ReplicaId) {
+pub(crate) fn put_min_replica_id(batch: &mut NodeBatch, id: ReplicaId) {
     batch.put(NODE.row(Part::MinReplicaId), Row::MinReplicaId(id));
 }
 
@@ -163,11 +163,6 @@ pub fn live(node: NodeId, disk: &NodeDisk) -> Vec<ReplicaAddress> {
 
 /// Replaces the rows of a damaged replica in memory by a record that prevents its start. The medium keeps the
 /// rows until the replica is destroyed: they may be the last copy of the shard.
-pub fn fence_off(disk: &NodeDisk, replica: ReplicaId) {
-    fence(disk, shard_of(disk, replica), replica);
-}
-
-/// Like [`fence_off`], for a replica whose shard is known.
 pub(crate) fn fence(disk: &NodeDisk, shard: ShardId, replica: ReplicaId) {
     let record = Record { shard, state: RecordState::Damaged };
     disk.hide(replica.rows(), Row::Record(record));

@@ -20,7 +20,7 @@ use super::types::{Membership, ReplicaNode};
 
 /// Maximum number of client sessions that a shard keeps. Beyond it, the shard evicts the session with the smallest id.
 /// It then refuses the writes of all clients with smaller ids than it remembers, because such a write may be a retry.
-pub const SESSIONS_MAX: usize = 1 << 16;
+pub(crate) const SESSIONS_MAX: usize = 1 << 16;
 
 /// One shard's state at one log index. Cheap to clone: data and sessions are shared until one side
 /// writes.
@@ -267,7 +267,7 @@ pub fn members(membership: &Membership) -> Vec<Member> {
 
 /// Whether `replica` is a voter, in a joint configuration of either half. Cheaper than
 /// `Membership::voter_ids`, which collects a set.
-pub fn votes(membership: &Membership, replica: ReplicaId) -> bool {
+pub(crate) fn votes(membership: &Membership, replica: ReplicaId) -> bool {
     membership.get_joint_config().iter().any(|voters| voters.contains(&replica))
 }
 

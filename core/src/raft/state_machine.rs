@@ -113,7 +113,7 @@ impl StateMachine {
     }
 
     /// Whether it has a range and data.
-    pub fn is_initialized(&self) -> bool {
+    pub(crate) fn is_initialized(&self) -> bool {
         self.0.applied.borrow().shard.is_some()
     }
 
@@ -135,12 +135,12 @@ impl StateMachine {
     }
 
     /// The gate before each entry: while it is closed, nothing is applied.
-    pub fn gate(&self) -> &Gate {
+    pub(crate) fn gate(&self) -> &Gate {
         &self.0.gate
     }
 
     /// Index of the last applied entry; 0 if there is none.
-    pub fn applied_index(&self) -> u64 {
+    pub(crate) fn applied_index(&self) -> u64 {
         self.0.applied.borrow().last.map_or(0, |id| id.index)
     }
 
@@ -150,7 +150,7 @@ impl StateMachine {
     }
 
     /// Decides when snapshots are taken.
-    pub fn compaction(&self) -> &Compaction {
+    pub(crate) fn compaction(&self) -> &Compaction {
         &self.0.compaction
     }
 

@@ -54,8 +54,7 @@ use crate::timeouts::Timeouts;
 use crate::trace::Trace;
 
 /// Maximum number of messages that wait while a replica starts. Its peers send fewer in that time.
-#[doc(hidden)]
-pub const WAITING_MAX: usize = 64;
+pub(crate) const WAITING_MAX: usize = 64;
 
 /// What a node shares with its replicas.
 pub(crate) struct NodeContext {

@@ -46,13 +46,13 @@ pub struct Repair {
 
 impl Route {
     /// The nodes of the shard's voters.
-    pub fn voters(&self) -> impl Iterator<Item = NodeId> {
+    pub(crate) fn voters(&self) -> impl Iterator<Item = NodeId> {
         self.descriptor.members.iter().filter(|m| m.voter).map(|m| m.node)
     }
 
     /// Whether as many attempts have failed as the shard has voters. Then all members may have changed, and the client
     /// must look the shard up again.
-    pub fn is_exhausted(&self) -> bool {
+    pub(crate) fn is_exhausted(&self) -> bool {
         self.failed_attempts >= self.voters().count()
     }
 
@@ -75,19 +75,19 @@ impl Route {
 
 impl Router {
     /// The route of `key`, if one is known.
-    pub fn locate(&self, key: Key) -> Option<&Route> {
+    pub(crate) fn locate(&self, key: Key) -> Option<&Route> {
         let (_, route) = self.routes.range(..=key).next_back()?;
         route.descriptor.range.contains(key).then_some(route)
     }
 
     /// All routes, ordered by first key.
-    pub fn routes(&self) -> impl Iterator<Item = &Route> {
+    pub(crate) fn routes(&self) -> impl Iterator<Item = &Route> {
         self.routes.values()
     }
 
     /// Merges the shards from a reply into the cache, unless the cache has newer ones. Returns the
     /// changes.
-    pub fn repair(&mut self, located: &[ShardLocation]) -> Vec<Repair> {
+    pub(crate) fn repair(&mut self, located: &[ShardLocation]) -> Vec<Repair> {
         plant!(StaleRouteNeverRepaired if !self.routes.is_empty() => return Vec::new());
         located.iter().filter_map(|l| self.repair_one(l)).collect()
     }
@@ -134,7 +134,7 @@ impl Router {
     }
 
     /// Sets the leader of the shard that holds `key`.
-    pub fn set_leader(&mut self, key: Key, leader: NodeId) {
+    pub(crate) fn set_leader(&mut self, key: Key, leader: NodeId) {
         if let Some(route) = self.route_mut(key) {
             route.leader = Some(leader);
         }
@@ -152,7 +152,7 @@ impl Router {
     /// Records that `asked` could not serve `key`, so that the next attempt goes to another voter.
     /// If `asked` is not the cached leader but a follower that was asked for a read, the leader
     /// stays.
-    pub fn record_failure(&mut self, key: Key, asked: NodeId) {
+    pub(crate) fn record_failure(&mut self, key: Key, asked: NodeId) {
         let Some(route) = self.route_mut(key) else {
             return;
         };
@@ -169,14 +169,14 @@ impl Router {
     }
 
     /// Marks the route of `key` as exhausted: none of its nodes holds the shard any more.
-    pub fn mark_exhausted(&mut self, key: Key) {
+    pub(crate) fn mark_exhausted(&mut self, key: Key) {
         if let Some(route) = self.route_mut(key) {
             route.failed_attempts = route.voters().count();
         }
     }
 
     /// Resets the number of failed attempts, after a success or when no better route is known.
-    pub fn reset_failures(&mut self, key: Key) {
+    pub(crate) fn reset_failures(&mut self, key: Key) {
         if let Some(route) = self.route_mut(key) {
             route.failed_attempts = 0;
         }

@@ -147,7 +147,7 @@ impl Analysis {
 
     /// The time of day in UTC, such as `05:12:09.250`.
     #[must_use]
-    pub fn time_of_day(&self, at: u64) -> String {
+    pub(crate) fn time_of_day(&self, at: u64) -> String {
         time_of_day(self.start_ns.saturating_add(at))
     }
 

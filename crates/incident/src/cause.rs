@@ -38,7 +38,7 @@ pub enum Cause {
 impl Cause {
     /// The observations that it names.
     #[must_use]
-    pub fn observations(&self) -> &[usize] {
+    pub(crate) fn observations(&self) -> &[usize] {
         match self {
             Self::Leader(one) => std::slice::from_ref(one),
             Self::NoMajority(all) => all,

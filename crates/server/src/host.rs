@@ -40,7 +40,7 @@ pub struct RuntimeHandle {
 
 impl RuntimeHandle {
     /// Calls `work` as `owner`, then wakes the runtime.
-    pub fn run_as(&self, owner: Owner, work: impl FnOnce()) {
+    pub(crate) fn run_as(&self, owner: Owner, work: impl FnOnce()) {
         self.runtime.enter(owner, work);
         self.wakeup.notify_one();
     }

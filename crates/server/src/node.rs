@@ -33,7 +33,7 @@ use crate::{flight, metrics};
 
 /// Maximum expected delay of a small message between two nodes, on a busy machine with a slow disk. The layer derives
 /// its timeouts from it.
-pub const MESSAGE_DELAY_MAX: Duration = Duration::from_millis(100);
+pub(crate) const MESSAGE_DELAY_MAX: Duration = Duration::from_millis(100);
 
 /// Bounds of OpenRaft's election timeout. Replacing a failed leader takes about two seconds: followers first wait for
 /// its lease (the upper bound) to expire, and then for their own timeout.

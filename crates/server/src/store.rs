@@ -223,7 +223,7 @@ impl Store {
 
     /// A handle with which to change the flush delay.
     #[must_use]
-    pub fn flush_delay(&self) -> FlushDelay {
+    pub(crate) fn flush_delay(&self) -> FlushDelay {
         Rc::clone(&self.flush_delay)
     }
 
@@ -376,7 +376,7 @@ impl Store {
     ///
     /// # Errors
     /// If the reservation cannot be written.
-    pub async fn reserve(
+    pub(crate) async fn reserve(
         &self,
         sequence: &'static str,
         count: u64,

@@ -19,7 +19,7 @@ pub struct PageFile {
 
 /// Whether this program contains the page.
 #[must_use]
-pub fn is_included() -> bool {
+pub(crate) fn is_included() -> bool {
     !FILES.is_empty()
 }
 
@@ -46,7 +46,7 @@ impl PageFile {
     ///
     /// # Errors
     /// If it is damaged.
-    pub fn unpacked(&self) -> io::Result<Vec<u8>> {
+    pub(crate) fn unpacked(&self) -> io::Result<Vec<u8>> {
         let mut content = Vec::new();
         GzDecoder::new(self.gzipped).read_to_end(&mut content)?;
         Ok(content)

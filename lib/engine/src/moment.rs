@@ -47,7 +47,7 @@ pub enum SeekTarget {
 impl SeekTarget {
     /// Whether a run at `from` reaches this target by advancing.
     #[must_use]
-    pub fn is_ahead_of(&self, from: &Moment) -> bool {
+    pub(crate) fn is_ahead_of(&self, from: &Moment) -> bool {
         let is_at_start = from.fired == 0 && from.commands == 0;
         is_at_start
             || match self {
@@ -60,7 +60,7 @@ impl SeekTarget {
     }
 
     /// The latest virtual time that this target can have.
-    pub fn latest_ns(&self) -> u64 {
+    pub(crate) fn latest_ns(&self) -> u64 {
         match self {
             Self::Time(time_ns) => *time_ns,
             Self::Moment(moment) => moment.time_ns,

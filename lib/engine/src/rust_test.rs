@@ -113,7 +113,7 @@ fn the_run_of_seed_{seed}() {{
     /// run's `outcome`, it also asserts that no outage is longer and that no more operations fail, on later versions
     /// too.
     #[must_use]
-    pub fn to_rust_test_of(&self, outcome: Option<RunOutcome>) -> String {
+    pub(crate) fn to_rust_test_of(&self, outcome: Option<RunOutcome>) -> String {
         self.to_rust_test_with(TestAssertions::from_outcome(outcome))
     }
 

@@ -537,7 +537,7 @@ impl<C: SimulatedCluster> Session<C> {
 
     /// Compares the current branch with any other run.
     #[must_use]
-    pub fn compare_with(&self, other: &RunSummary) -> Difference {
+    pub(crate) fn compare_with(&self, other: &RunSummary) -> Difference {
         Difference::between(&self.summary(), other)
     }
 

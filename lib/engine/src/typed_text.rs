@@ -4,7 +4,7 @@ use std::borrow::Cow;
 
 /// Restores the plain characters: removes the byte-order mark and invisible characters, and replaces
 /// typographic quotes and dashes, special spaces, and the line ends `\r\n` and `\r`.
-pub fn to_plain(text: &str) -> Cow<'_, str> {
+pub(crate) fn to_plain(text: &str) -> Cow<'_, str> {
     let text = text.trim_start_matches('\u{feff}');
     if text.is_ascii() && !text.contains('\r') {
         return text.into();
@@ -26,7 +26,7 @@ pub fn plain(c: char) -> Option<char> {
 }
 
 /// Shortens an error message that may quote a file to one line. Its end often says what to do, so it loses its middle.
-pub fn shorten(message: &str) -> String {
+pub(crate) fn shorten(message: &str) -> String {
     const WORD_MAX: usize = 80;
     const MESSAGE_MAX: usize = 800;
     let cut = |text: &str, limit: usize| match text.chars().count() {

@@ -18,7 +18,7 @@ use crate::time::Time;
 /// Number of events kept in memory: the last few seconds of virtual time, in about 2 MB.
 pub const EVENTS_KEPT: usize = 16_384;
 /// Number of major events kept in addition. They reach further back.
-pub const MAJOR_EVENTS_KEPT: usize = 4_096;
+pub(crate) const MAJOR_EVENTS_KEPT: usize = 4_096;
 
 /// A hash over all events so far. Runs with equal digests are equal. Serialized as a hexadecimal
 /// string, because many JSON tools cannot represent 64-bit integers.

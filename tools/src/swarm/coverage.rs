@@ -134,14 +134,14 @@ impl Coverage {
 
     /// The faults that were not used, by name.
     #[must_use]
-    pub fn unused_faults(&self) -> Vec<&'static str> {
+    pub(crate) fn unused_faults(&self) -> Vec<&'static str> {
         let names = FaultKind::ALL.iter().map(|fault| fault.name());
         names.filter(|name| !self.commands.contains_key(*name)).collect()
     }
 
     /// The percentage of operations with a time limit: those that had a quorum from start to end.
     #[must_use]
-    pub fn timed_percent(&self) -> u64 {
+    pub(crate) fn timed_percent(&self) -> u64 {
         let timed = self.properties.get("T1").copied().unwrap_or(0);
         (timed * 100).checked_div(self.ended).unwrap_or(0)
     }

@@ -52,7 +52,7 @@ pub(super) const REPLICA_MESSAGES: [MessageKind; 7] = [
 
 impl FaultKind {
     /// All kinds of faults.
-    pub const ALL: [Self; 20] = [
+    pub(crate) const ALL: [Self; 20] = [
         Self::Crash,
         Self::Pause,
         Self::Isolate,

@@ -52,7 +52,7 @@ pub struct RunMode {
 impl RunMode {
     /// The modes that tests and `cargo xtask verify` use, the usual one first. Some bugs and properties need races,
     /// sleeping shards or sick machines.
-    pub const ALL: [Self; 9] = [
+    pub(crate) const ALL: [Self; 9] = [
         Self::NONE,
         Self { races: true, ..Self::NONE },
         Self { sleep: true, ..Self::NONE },

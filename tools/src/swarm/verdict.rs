@@ -41,7 +41,7 @@ pub enum Verdict {
 impl Verdict {
     /// Whether both are the same failure: the same property, or the same panic message except for numbers.
     #[must_use]
-    pub fn is_like(&self, other: &Self) -> bool {
+    pub(crate) fn is_like(&self, other: &Self) -> bool {
         let words = |text: &str| text.replace(|c: char| c.is_ascii_digit(), "");
         match (self, other) {
             (Self::Safety { id, .. }, Self::Safety { id: other, .. }) => id == other,

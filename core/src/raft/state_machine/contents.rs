@@ -5,7 +5,7 @@ use crate::probe::{Fact, StateContents};
 
 impl StateMachine {
     /// Reports the contents of the state, computed from every key. An uninitialized replica reports nothing.
-    pub fn report_contents(&self) {
+    pub(crate) fn report_contents(&self) {
         let applied = self.0.applied.borrow();
         let Some(state) = &applied.shard else { return };
         self.0.probe.record(|| {

@@ -8,7 +8,7 @@ use crate::raft::types::{Entry, EntryPayload};
 impl StateMachine {
     /// What this replica tells its peers about itself; `None` while it has not applied a membership that
     /// contains it.
-    pub fn as_sender(&self) -> Option<Sender> {
+    pub(crate) fn as_sender(&self) -> Option<Sender> {
         let applied = self.0.applied.borrow();
         let replica = self.0.address.replica;
         let state = applied.shard.as_ref()?;
@@ -18,14 +18,14 @@ impl StateMachine {
 
     /// Whether `peer` was removed in a newer membership than the one that it knows (TiKV: `handle_stale_msg` in
     /// `fsm/store.rs`).
-    pub fn has_removed(&self, peer: Sender) -> bool {
+    pub(crate) fn has_removed(&self, peer: Sender) -> bool {
         let applied = self.0.applied.borrow();
         let newer = applied.shard.as_ref().is_some_and(|s| s.epoch.conf_ver > peer.conf_ver);
         newer && applied.membership.get_node(&peer.replica).is_none()
     }
 
     /// The `conf_ver` after all membership changes in the log, applied or not; `None` while uninitialized.
-    pub fn conf_ver_in_log(&self) -> Option<u64> {
+    pub(crate) fn conf_ver_in_log(&self) -> Option<u64> {
         let applied = self.0.applied.borrow();
         let conf_ver = applied.shard.as_ref()?.epoch.conf_ver;
         let last = applied.last.map_or(0, |id| id.index);
@@ -37,12 +37,12 @@ impl StateMachine {
     }
 
     /// Whether this replica has applied its own removal.
-    pub fn is_removed(&self) -> bool {
+    pub(crate) fn is_removed(&self) -> bool {
         self.0.applied.borrow().removed
     }
 
     /// Reports to the node that, according to a peer, this replica is no longer a member.
-    pub fn report_expelled(&self) {
+    pub(crate) fn report_expelled(&self) {
         (self.0.notify)(ToNode::Expelled(self.0.address));
     }
 

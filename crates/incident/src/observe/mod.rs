@@ -94,7 +94,7 @@ impl Seen {
 
     /// Whether it is a violation or an error, which readers must see first.
     #[must_use]
-    pub fn is_alarm(&self) -> bool {
+    pub(crate) fn is_alarm(&self) -> bool {
         self.is_violation() || matches!(self, Self::Error { .. })
     }
 
@@ -113,7 +113,7 @@ impl Seen {
 
     /// The nodes whose answers were missing or late.
     #[must_use]
-    pub fn peers(&self) -> &[NodeId] {
+    pub(crate) fn peers(&self) -> &[NodeId] {
         match self {
             Self::Unanswered { peers, .. }
             | Self::Delayed { peers, .. }

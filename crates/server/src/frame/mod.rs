@@ -34,7 +34,7 @@ pub const VERSION: u8 = 12;
 
 /// Maximum length of a frame. A snapshot is one frame, so this limits a shard to about four million keys, or to under
 /// three million if keys and values are near 2^64. A larger shard gets no new replicas, and `status` says so.
-pub const FRAME_BYTES_MAX: usize = 64 << 20;
+pub(crate) const FRAME_BYTES_MAX: usize = 64 << 20;
 
 /// A shard with this many keys fits into a frame, whatever its keys, values and sessions.
 pub(crate) const MOVABLE_KEYS_MAX: u64 = 2_500_000;
@@ -116,7 +116,7 @@ impl Frame {
     ///
     /// # Errors
     /// If it exceeds [`FRAME_BYTES_MAX`].
-    pub fn to_bytes(&self) -> Result<Bytes, FrameError> {
+    pub(crate) fn to_bytes(&self) -> Result<Bytes, FrameError> {
         let bytes = postcard::to_extend(self, vec![VERSION])?;
         if bytes.len() > FRAME_BYTES_MAX {
             return Err(FrameError::TooLong(bytes.len()));
@@ -159,11 +159,11 @@ impl Frame {
 }
 
 /// Maximum length of a frame before the other side has proven that it knows the secret.
-pub const HANDSHAKE_FRAME_BYTES_MAX: usize = 64;
+pub(crate) const HANDSHAKE_FRAME_BYTES_MAX: usize = 64;
 
 /// Adds the length to frames that are sent, and splits received bytes into frames.
 #[must_use]
-pub fn codec() -> LengthDelimitedCodec {
+pub(crate) fn codec() -> LengthDelimitedCodec {
     LengthDelimitedCodec::builder().max_frame_length(FRAME_BYTES_MAX).new_codec()
 }
 

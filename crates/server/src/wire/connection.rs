@@ -104,7 +104,7 @@ pub enum CloseReason {
 impl CloseReason {
     /// Whether another attempt would fail for the same reason.
     #[must_use]
-    pub fn is_permanent(&self) -> bool {
+    pub(crate) fn is_permanent(&self) -> bool {
         matches!(
             self,
             Self::WrongSecret

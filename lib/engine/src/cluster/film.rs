@@ -121,11 +121,6 @@ impl Film {
         Self { farther: nanos(length) / (APART_NS * FRAMES as u64), ..Self::default() }
     }
 
-    /// Discards all frames, before the run is repeated.
-    pub fn clear(&mut self) {
-        *self = Self { details: self.details.clone(), ..Self::default() };
-    }
-
     /// Reads the run's events since the last call, and adds a frame if one is due.
     pub fn follow(&mut self, run: &impl Filmed) {
         let mut majors = Vec::new();

@@ -159,7 +159,7 @@ impl RunLog {
 
     /// When the next timer fires.
     #[must_use]
-    pub fn next_due(&self) -> Option<Time> {
+    pub(crate) fn next_due(&self) -> Option<Time> {
         self.runtime.next_due()
     }
 
@@ -222,7 +222,7 @@ impl RunLog {
 
     /// The events of [`major_events_since`](Self::major_events_since) as the page lists them.
     #[must_use]
-    pub fn event_views_since(&self, seq: u64) -> Vec<EventView> {
+    pub(crate) fn event_views_since(&self, seq: u64) -> Vec<EventView> {
         self.major_events_since(seq).iter().map(EventView::from).collect()
     }
 

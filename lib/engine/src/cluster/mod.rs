@@ -113,7 +113,7 @@ impl ElectionSettings {
     /// How long a follower refuses to vote after a message from its leader. In OpenRaft, this is the longest election
     /// timeout.
     #[must_use]
-    pub fn lease_ns(&self) -> u64 {
+    pub(crate) fn lease_ns(&self) -> u64 {
         self.election_timeout_ms.1.saturating_mul(1_000_000)
     }
 }

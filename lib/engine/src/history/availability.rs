@@ -118,7 +118,7 @@ impl Segment {
     }
 
     /// The split, merge, leader transfer or wake-up with which the current outage began.
-    pub fn handover(&self) -> Option<Handover> {
+    pub(crate) fn handover(&self) -> Option<Handover> {
         self.handover.filter(|_| !self.writable)
     }
 
@@ -552,17 +552,6 @@ impl Availability {
     /// The longest time since the start during which some key could not be written, in nanoseconds.
     pub fn longest_gap(&self, now: Time) -> u64 {
         self.segments.iter().map(|s| s.longest(now)).max().unwrap_or(0)
-    }
-
-    /// The length of the longest outage that has ended; 0 if there was none.
-    pub fn longest_ended_gap(&self) -> u64 {
-        self.segments.iter().map(|segment| segment.longest_ns).max().unwrap_or(0)
-    }
-
-    /// The longest time since the start during which some key of a range could not be written, in nanoseconds.
-    pub fn longest_gap_of(&self, range: KeyRange, now: Time) -> u64 {
-        let inside = self.segments.iter().filter(|s| s.range.overlaps(&range));
-        inside.map(|segment| segment.longest(now)).max().unwrap_or(0)
     }
 
     /// The longest time since [`forget_gaps`](Self::forget_gaps) in which some key could not be written, in

@@ -285,13 +285,13 @@ impl ClientHistory {
 
     /// The longest time that a client has waited for an operation to end, or is still waiting.
     #[must_use]
-    pub fn longest_wait_ns(&self, now_ns: u64) -> u64 {
+    pub(crate) fn longest_wait_ns(&self, now_ns: u64) -> u64 {
         self.pending.values().map(|one| now_ns - one.since_ns).fold(self.slowest_ns, u64::max)
     }
 
     /// The median latency of all successful operations; `None` without one.
     #[must_use]
-    pub fn median_latency_ns(&self) -> Option<u64> {
+    pub(crate) fn median_latency_ns(&self) -> Option<u64> {
         let mut seen = 0;
         self.latencies.iter().find_map(|(took_ns, count)| {
             seen += count;

@@ -273,13 +273,6 @@ impl Incidents {
         self.last.is_empty()
     }
 
-    /// The incidents with their effect on the `outages` of the run.
-    pub fn views(&self, outages: &[Outage], now: Time) -> Vec<IncidentView> {
-        let all: Vec<_> =
-            outages.iter().map(|o| Interruption::inferred(*o, now.as_nanos())).collect();
-        self.attribute(&all, &|_| None)
-    }
-
     pub(super) fn with_effects(
         &self,
         all: &[Interruption],

@@ -235,7 +235,7 @@ impl CauseSearch {
     /// The replays without each command. If there are many commands, most are left out only in groups, and have no
     /// replays here.
     #[must_use]
-    pub fn removals(&self) -> &[RemovedCommand] {
+    pub(crate) fn removals(&self) -> &[RemovedCommand] {
         &self.removals
     }
 
@@ -249,7 +249,7 @@ impl CauseSearch {
 
     /// The commands that cannot be left out, because others are refused then.
     #[must_use]
-    pub fn untestable(&self) -> Vec<&Removal> {
+    pub(crate) fn untestable(&self) -> Vec<&Removal> {
         self.with_verdict(Verdict::Unknown).into_iter().map(|tried| &tried.removal).collect()
     }
 
@@ -314,7 +314,7 @@ impl CauseSearch {
 
     /// Whether so few seeds have the outcome that its absence proves nothing. The search names no cause then.
     #[must_use]
-    pub fn is_too_rare(&self) -> bool {
+    pub(crate) fn is_too_rare(&self) -> bool {
         !self.shows_absence(FULL_SAMPLE)
     }
 

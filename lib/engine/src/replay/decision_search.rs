@@ -107,7 +107,7 @@ impl DecisionSearch {
 
     /// The same search, which also knows the last fault before the answer became true.
     #[must_use]
-    pub fn after_fault(self, fault: Option<(u64, String)>) -> Self {
+    pub(crate) fn after_fault(self, fault: Option<(u64, String)>) -> Self {
         Self { fault, ..self }
     }
 

@@ -112,7 +112,7 @@ impl Question {
 
     /// The last fault before that, as in the event list, and when it happened; `None` without one.
     #[must_use]
-    pub fn fault_before(&self, run: &impl SimulatedCluster) -> Option<(u64, String)> {
+    pub(crate) fn fault_before(&self, run: &impl SimulatedCluster) -> Option<(u64, String)> {
         let became_true_ns = self.became_true_ns(run)?;
         let began_ns = match self {
             // A fault can come shortly after the last acknowledgement.

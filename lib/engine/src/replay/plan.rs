@@ -205,7 +205,7 @@ impl<O: RunOptions> ReplayPlan<O> {
 
     /// The commands after a moment of the run, as a script that starts there.
     #[must_use]
-    pub fn remaining_script(&self, moment: &Moment) -> Script {
+    pub(crate) fn remaining_script(&self, moment: &Moment) -> Script {
         let mut before = moment.time_ns;
         let mut is_phase = false;
         // The last end of a phase that the script need not wait for any more: it was before the moment, or the script

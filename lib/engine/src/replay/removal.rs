@@ -57,7 +57,7 @@ impl Removal {
 
     /// The change that leaves out these commands.
     #[must_use]
-    pub fn change_for<'a>(commands: impl IntoIterator<Item = &'a u32>) -> String {
+    pub(crate) fn change_for<'a>(commands: impl IntoIterator<Item = &'a u32>) -> String {
         let numbers: Vec<String> = commands.into_iter().map(ToString::to_string).collect();
         format!("{WITHOUT}{}", numbers.join(" "))
     }

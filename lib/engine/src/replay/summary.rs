@@ -52,7 +52,7 @@ pub struct ReplayComparison {
 impl ReplayOutcome {
     /// Whether keys could be written again later than in another replay, or not at all.
     #[must_use]
-    pub fn is_slower_than(&self, other: &Self) -> bool {
+    pub(crate) fn is_slower_than(&self, other: &Self) -> bool {
         match (self.is_recovered, other.is_recovered) {
             (true, true) => self.outage_ns > other.outage_ns + EQUAL_NS,
             (false, true) => true,

@@ -192,8 +192,7 @@ impl<C: SimulatedCluster> Run<C> {
 
     /// The commands so far, from index `from` on.
     #[must_use]
-    #[doc(hidden)]
-    pub fn commands_since(&self, from: usize) -> Vec<RecordedCommand> {
+    pub(crate) fn commands_since(&self, from: usize) -> Vec<RecordedCommand> {
         let commands = self.simulation.log().commands().iter().enumerate().skip(from);
         let by_script = |index: usize| self.by_script.contains(&index);
         commands
@@ -209,8 +208,7 @@ impl<C: SimulatedCluster> Run<C> {
     }
 
     /// Schedules the later commands and scripts of a branch that this run is on.
-    #[doc(hidden)]
-    pub fn schedule_branch(&mut self, branch: &Branch) {
+    pub(crate) fn schedule_branch(&mut self, branch: &Branch) {
         let done = self.simulation.log().commands().len();
         let later = branch.given.iter().cloned().enumerate().skip(done);
         self.scheduled = later.filter(|(_, given)| !given.by_script).collect();
@@ -250,8 +248,7 @@ impl<C: SimulatedCluster> Run<C> {
     }
 
     /// Drops the scheduled commands and scripts.
-    #[doc(hidden)]
-    pub fn clear_schedule(&mut self) {
+    pub(crate) fn clear_schedule(&mut self) {
         self.scheduled.clear();
         self.scheduled_scripts.clear();
     }

@@ -134,7 +134,7 @@ impl BranchTree {
 
     /// The tree of a recording that is replayed. The head of its branch is the recording's end.
     #[must_use]
-    pub fn from_recording<C: SimulatedCluster>(
+    pub(crate) fn from_recording<C: SimulatedCluster>(
         run: &Run<C>,
         name: &str,
         recording: &Recording<C::Options>,
@@ -220,13 +220,13 @@ impl BranchTree {
 
     /// Whether the run is before the head of the current branch.
     #[must_use]
-    pub fn is_before_head(&self, run: &Run<impl SimulatedCluster>) -> bool {
+    pub(crate) fn is_before_head(&self, run: &Run<impl SimulatedCluster>) -> bool {
         run.simulation().log().moment().position() < self.current().head.position()
     }
 
     /// Adds the run's new commands and scripts to the current branch and moves its head. Does nothing while the run is
     /// before the head.
-    pub fn record_progress(&mut self, run: &Run<impl SimulatedCluster>) {
+    pub(crate) fn record_progress(&mut self, run: &Run<impl SimulatedCluster>) {
         let now = run.simulation().log().moment();
         let current = self.current_mut();
         if now.position() < current.head.position() {
@@ -240,7 +240,7 @@ impl BranchTree {
     }
 
     /// Records progress and saves the current branch's timeline, before the run leaves the branch.
-    pub fn record_timeline(&mut self, run: &Run<impl SimulatedCluster>) {
+    pub(crate) fn record_timeline(&mut self, run: &Run<impl SimulatedCluster>) {
         self.record_progress(run);
         if self.is_before_head(run) {
             return;
@@ -297,7 +297,7 @@ impl BranchTree {
     ///
     /// # Errors
     /// [`CommandError::TooManyBranches`].
-    pub fn fork(&mut self, run: &Run<impl SimulatedCluster>) -> Result<(), CommandError> {
+    pub(crate) fn fork(&mut self, run: &Run<impl SimulatedCluster>) -> Result<(), CommandError> {
         if self.branches.len() >= BRANCHES_MAX {
             return Err(CommandError::TooManyBranches(BRANCHES_MAX));
         }
@@ -339,7 +339,7 @@ impl BranchTree {
 
     /// Undoes [`fork`](Self::fork) after its first command was refused. `branch` becomes the
     /// current one.
-    pub fn undo_fork(&mut self, branch: u32) {
+    pub(crate) fn undo_fork(&mut self, branch: u32) {
         let removed = std::mem::replace(&mut self.current, branch);
         self.branches.retain(|b| b.id != removed);
         // The id can be reused, because it was never exposed.
@@ -382,7 +382,7 @@ impl BranchTree {
 
     /// Finds the last keyframe before a target on a branch, and makes that branch the current one.
     /// Returns the keyframe's id and moment; `None` if the branch does not exist.
-    pub fn switch_to_keyframe(
+    pub(crate) fn switch_to_keyframe(
         &mut self,
         branch: u32,
         target: &SeekTarget,
@@ -393,7 +393,7 @@ impl BranchTree {
     }
 
     /// Makes a branch the current one. Returns false if it does not exist.
-    pub fn switch(&mut self, branch: u32) -> bool {
+    pub(crate) fn switch(&mut self, branch: u32) -> bool {
         let exists = self.branch(branch).is_some();
         self.current = if exists { branch } else { self.current };
         exists

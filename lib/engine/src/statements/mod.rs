@@ -12,7 +12,6 @@ pub(crate) use headline::joined;
 pub use headline::{Story, current_state, leaders, newest_caption, set_headline};
 pub use own_captions::add_own_captions;
 pub use wording::leaders_text;
-#[doc(hidden)]
 pub(crate) use wording::{BEGAN_IN_MERGE, keys_text, number};
 
 #[doc(hidden)]

@@ -117,7 +117,7 @@ impl Interruption {
 
     /// Combines its times and its explanation into one record.
     #[must_use]
-    pub fn to_outage(&self) -> Outage {
+    pub(crate) fn to_outage(&self) -> Outage {
         let Self { first, last, from_ns, to_ns, .. } = *self;
         Outage { first, last, from_ns, to_ns, ..self.explanation.unwrap_or_default() }
     }
@@ -142,7 +142,7 @@ pub struct Slowdown {
 impl Slowdown {
     /// Its throughput as a percentage of the earlier throughput.
     #[must_use]
-    pub fn percent(&self) -> u64 {
+    pub(crate) fn percent(&self) -> u64 {
         let expected = self.rate_before * ((self.to_ns - self.from_ns) / 1_000_000) / 1_000;
         (self.operations * 100 + expected / 2) / expected.max(1)
     }

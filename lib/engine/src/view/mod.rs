@@ -198,8 +198,7 @@ pub struct CaptionView {
 }
 
 /// Gives the run a title. The page then shows it as a scenario, without the captions and buttons of the phases.
-#[doc(hidden)]
-pub fn set_title(
+pub(crate) fn set_title(
     title: &str,
     phase: &mut PhaseView,
     scenario: &mut Option<ScenarioView>,

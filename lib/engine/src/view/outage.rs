@@ -88,14 +88,14 @@ impl Outage {
 
     /// Whether it is only the pause of an ordered election that no fault delayed, as seen at `now_ns`.
     #[must_use]
-    pub fn is_ordered_election(&self, now_ns: u64) -> bool {
+    pub(crate) fn is_ordered_election(&self, now_ns: u64) -> bool {
         let until_ns = self.to_ns.unwrap_or(now_ns);
         self.ordered_ns.is_some_and(|ns| until_ns.saturating_sub(ns) <= HANDOVER_MAX_NS)
     }
 
     /// Whether it affects this key.
     #[must_use]
-    pub fn has_key(&self, key: u64) -> bool {
+    pub(crate) fn has_key(&self, key: u64) -> bool {
         (self.first..=self.last).contains(&key)
     }
 

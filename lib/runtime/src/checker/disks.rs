@@ -72,7 +72,7 @@ pub struct Rows {
 
 impl Disks {
     /// Updates the disks with a fact.
-    pub fn on_fact(&mut self, fact: &Fact) {
+    pub(crate) fn on_fact(&mut self, fact: &Fact) {
         match fact {
             Fact::Written { node, rows, .. } => apply(&mut self.node(*node).written, rows),
             Fact::Durable { node, rows } => self.node(*node).make_durable(rows),
@@ -142,7 +142,7 @@ impl Rows {
     }
 
     /// The index of the last entry, in the log or in the snapshot.
-    pub fn last_index(&self) -> u64 {
+    pub(crate) fn last_index(&self) -> u64 {
         self.last_log_index().max(self.covered_index())
     }
 
@@ -154,7 +154,7 @@ impl Rows {
     /// Whether the replica has the entry at `at`, in its log or in its snapshot. A snapshot
     /// installed from another replica replaces the log even while older entries are still there: a
     /// restart drops them.
-    pub fn has_entry(&self, at: LogPoint) -> bool {
+    pub(crate) fn has_entry(&self, at: LogPoint) -> bool {
         match self.log.get(&at.index) {
             Some(entry) if entry.term == at.term => true,
             Some(_) => at.index <= self.covered_index() && !self.log_matches_snapshot(),
@@ -182,7 +182,7 @@ impl Rows {
     }
 
     /// The memberships in the log after `index`.
-    pub fn configs_after(&self, index: u64) -> impl Iterator<Item = &Rc<Config>> {
+    pub(crate) fn configs_after(&self, index: u64) -> impl Iterator<Item = &Rc<Config>> {
         let after = self.config_indices.partition_point(|at| *at <= index);
         self.config_indices[after..].iter().filter_map(|at| self.log.get(at)?.config.as_ref())
     }

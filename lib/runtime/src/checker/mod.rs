@@ -259,7 +259,7 @@ impl Checkers {
     }
 
     /// Checks an event.
-    pub fn check_event(&mut self, event: &Event) {
+    pub(crate) fn check_event(&mut self, event: &Event) {
         self.disks.now = event.time;
         for index in &self.subscribers[Topic::of_event(&event.kind) as usize] {
             let (property, compared) = &mut self.properties[*index];
@@ -272,7 +272,7 @@ impl Checkers {
     }
 
     /// Checks a fact. `last_event` returns the event that was recorded right before it.
-    pub fn check_fact(&mut self, fact: &Fact, last_event: impl Fn() -> Event) {
+    pub(crate) fn check_fact(&mut self, fact: &Fact, last_event: impl Fn() -> Event) {
         self.disks.on_fact(fact);
         for index in &self.subscribers[Topic::of_fact(fact) as usize] {
             let (property, compared) = &mut self.properties[*index];

@@ -138,7 +138,7 @@ impl<T> Receiver<T> {
     }
 
     /// The next message, if there is one now.
-    pub fn try_recv(&mut self) -> Result<T, TryRecvError> {
+    pub(crate) fn try_recv(&mut self) -> Result<T, TryRecvError> {
         let message = self.0.messages.borrow_mut().pop_front();
         match message {
             Some(message) => {
