@@ -5,10 +5,10 @@ mod drain_progress;
 mod layout;
 mod merge_error;
 mod request;
-mod result;
 
 pub use drain_progress::DrainProgress;
 pub use layout::Layout;
 pub use merge_error::{MERGED_KEYS_MAX, MergeError};
-pub use request::{OperatorRequest, RequestRefusal};
-pub use result::{RequestRecord, RequestResult};
+pub use request::{OperatorRequest, RequestRecord, RequestRefusal};
+
+pub use crate::event::RequestResult;

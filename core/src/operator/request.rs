@@ -3,6 +3,8 @@
 use serde::{Deserialize, Serialize};
 
 use super::{Layout, MergeError};
+use crate::checker::names;
+use crate::event::RequestResult;
 use crate::id::{NodeId, ShardId};
 use crate::key::{Key, KeyRange};
 
@@ -48,6 +50,42 @@ impl OperatorRequest {
             _ => false,
         }
     }
+
+    /// The result of the requests that this one [replaces](Self::replaces).
+    #[must_use]
+    pub fn result_of_replaced(&self) -> RequestResult {
+        RequestResult::Replaced(match self {
+            Self::Transfer(shard, node) => format!("a later command transfers {shard} to {node}"),
+            Self::Move(shard, to) => {
+                format!("a later command moves {shard} to {}", names(to.nodes()))
+            }
+            Self::Undrain(node) => format!("a later command returns {node} to service"),
+            _ => "a later command contradicts it".into(),
+        })
+    }
+
+    /// The change in a few words, such as `the split of shard_a`.
+    pub(crate) fn summary(&self) -> String {
+        match self {
+            Self::Split(shard, _) => format!("the split of {shard}"),
+            Self::Move(shard, _) => format!("the move of {shard}"),
+            Self::Merge([one, other], _) => format!("the merge of {one} and {other}"),
+            Self::Transfer(shard, node) => format!("the transfer of {shard} to {node}"),
+            Self::Drain(node) => format!("the drain of {node}"),
+            Self::Undrain(node) => format!("the return of {node} to service"),
+        }
+    }
+}
+
+/// An accepted request.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RequestRecord {
+    /// A number that no other request has.
+    pub ticket: u64,
+    /// What was asked for.
+    pub request: OperatorRequest,
+    /// `None` while the request is open.
+    pub result: Option<RequestResult>,
 }
 
 /// Why placement refuses a request. Nothing has changed.

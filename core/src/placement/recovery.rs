@@ -14,6 +14,7 @@ use super::{ORDER_TTL, Placement, RequestResult};
 use crate::event::EventKind;
 use crate::guard::{Greeting, GuardMessage, History, HistoryOwner, Inventory, Ledger};
 use crate::id::{NodeId, ShardId};
+use crate::trace::Trace;
 
 /// The pause between two looks at whether a majority has the ledger. It doubles each time, up to the maximum.
 const POLL_DELAY: Duration = Duration::from_millis(2);
@@ -236,7 +237,7 @@ impl Placement {
     /// What the disk of a stopped placement says about the past of the nodes' disks.
     #[doc(hidden)]
     pub fn history_on(disk: PlacementDisk) -> History {
-        Store::open(disk).history()
+        Store::open(disk, Trace::default()).history()
     }
 
     /// Makes sure that no later placement gives out the id of `shard`, or the next `replicas` replica ids. Returns false

@@ -1,6 +1,6 @@
 //! Keeps what has become of an operator's requests. Each accepted request gets exactly one result.
 //!
-//! A result becomes durable together with the change of plans that causes it, and the hosts see it only then.
+//! A result becomes durable together with the change of plans that causes it, and only then is it an event.
 
 use std::sync::Arc;
 
@@ -27,7 +27,7 @@ impl State {
 
     /// Opens a request, unless the same one is open. Returns its ticket. The caller must change a plan or commit.
     pub(super) fn accept(&mut self, request: &OperatorRequest) -> u64 {
-        self.end_requests(|open| request.replaces(open), &RequestResult::replaced_by(request));
+        self.end_requests(|open| request.replaces(open), &request.result_of_replaced());
         self.open_ticket(request).unwrap_or_else(|| {
             let mut all = Arc::unwrap_or_clone(self.store.requests());
             let results = all.iter().filter(|it| it.result.is_some()).count();
@@ -65,7 +65,7 @@ impl State {
         self.store.commit_requests();
     }
 
-    /// After a restart, starts the tasks that end the open requests, unless their plans have done that.
+    /// After a restart, continues the open moves and transfers. Splits, merges and drains continue from their own rows.
     pub(super) fn resume_requests(&mut self) {
         for RequestRecord { request, .. } in self.open_requests() {
             match request {

@@ -18,6 +18,7 @@ use super::store::Store;
 use super::{
     Inner, Layout, OWNER, OperatorRequest, Placement, PlacementDisk, Policy, RequestResult,
 };
+use crate::checker::names;
 use crate::event::EventKind;
 use crate::id::{NodeId, ReplicaId, ShardId};
 use crate::key::{Descriptor, Key};
@@ -84,8 +85,8 @@ impl State {
             last_ticket: runtime.rng("tickets", &[]).next_u64() / 2,
             this,
             runtime,
+            store: Store::open(disk, trace.clone()),
             trace,
-            store: Store::open(disk),
             policy: Policy::default(),
             node_count: None,
             merge_after: None,
@@ -169,9 +170,11 @@ impl State {
     }
 
     pub(super) fn set_target(&mut self, shard: ShardId, layout: Layout, author: Author) {
+        let nodes = names(layout.nodes());
+        let reason = format!("placement avoids one of the nodes, and chose {nodes} instead");
         self.end_requests(
             |it| matches!(it, OperatorRequest::Move(of, old) if *of == shard && *old != layout),
-            &RequestResult::redirected(&layout),
+            &RequestResult::Replaced(reason),
         );
         self.store.set_layout(shard, layout);
         self.ensure_driver(shard);

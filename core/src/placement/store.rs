@@ -16,10 +16,12 @@ use serde::{Deserialize, Serialize};
 
 use super::{Layout, RequestRecord};
 use crate::disk::{Batch, Disk};
+use crate::event::EventKind;
 use crate::guard::{Ledger, Stamp};
 use crate::id::{NodeId, ReplicaId, ShardId};
 use crate::key::{Descriptor, Key};
 use crate::raft::entry::Merge;
+use crate::trace::Trace;
 use {PlacementRow as Row, PlacementRowKey as RowKey};
 
 /// Number of ids that one write reserves (PD: `allocStep`, 1,000). After a crash, the unused ones are
@@ -101,6 +103,7 @@ pub type PlacementDisk = Disk<RowKey, Row>;
 /// Placement's rows, and its id allocators.
 pub(super) struct Store {
     pub(super) disk: PlacementDisk,
+    trace: Trace,
     next_shard: u64,
     next_replica: u64,
     /// Whether the requests have changed since the last commit.
@@ -146,9 +149,9 @@ fn of_all_replicas(key: fn(ReplicaId) -> RowKey) -> RangeInclusive<RowKey> {
 
 impl Store {
     /// Opens the store on a disk.
-    pub(super) fn open(disk: PlacementDisk) -> Self {
+    pub(super) fn open(disk: PlacementDisk, trace: Trace) -> Self {
         let (next_shard, next_replica, has_new_requests, durable_requests) = Default::default();
-        Self { disk, next_shard, next_replica, has_new_requests, durable_requests }
+        Self { disk, trace, next_shard, next_replica, has_new_requests, durable_requests }
     }
 
     /// Continues after the reserved ids, because a crash loses the record of which of them were used.
@@ -207,11 +210,23 @@ impl Store {
         }
     }
 
-    /// Writes a batch, and starts a flush.
+    /// Writes a batch, and starts a flush. When that ends, each new result of a request becomes an event.
     fn commit(&mut self, batch: Batch<RowKey, Row>) {
         let (durable, requests) = (Rc::clone(&self.durable_requests), self.requests());
         self.has_new_requests = false;
-        self.disk.write(batch, Some(Box::new(move || _ = durable.replace(requests))));
+        let trace = self.trace.clone();
+        let on_flush = move || {
+            let before = durable.replace(Arc::clone(&requests));
+            if !Arc::ptr_eq(&before, &requests) {
+                let changed = requests.iter().filter(|it| !before.contains(it));
+                for RequestRecord { ticket, request, result } in changed {
+                    let Some(result) = result.clone() else { continue };
+                    let (ticket, change) = (*ticket, request.summary());
+                    trace.record(EventKind::RequestEnded { ticket, change, result });
+                }
+            }
+        };
+        self.disk.write(batch, Some(Box::new(on_flush)));
     }
 
     /// The last known descriptor of the shard.

@@ -3,12 +3,12 @@
 
 use std::fmt;
 use std::rc::Rc;
-use std::sync::Arc;
 
 use super::Cluster;
 use crate::command::Command;
 use crate::script::Script;
-use shardscope_core::placement::{OperatorRequest, RequestRecord, RequestResult};
+use shardscope_core::event::EventKind;
+use shardscope_core::placement::{OperatorRequest, RequestResult};
 use shardscope_core::probe::{Claim, Fact, Goal};
 use shardscope_core::runtime::Time;
 
@@ -38,8 +38,6 @@ pub(super) struct Results {
     all: Vec<(Time, Option<Command>, Option<RequestResult>)>,
     /// The number and the ticket of each open request that placement has accepted.
     tickets: Vec<(usize, u64)>,
-    /// Placement's records at the last look.
-    seen: Arc<Vec<RequestRecord>>,
     /// Whether placement has got another disk since it last ran.
     is_disk_replaced: bool,
 }
@@ -47,17 +45,10 @@ pub(super) struct Results {
 impl Cluster {
     /// The `newest` commands, oldest first.
     pub(crate) fn command_results(&self, newest: usize) -> Vec<CommandResult> {
-        let (results, records) = (self.operator.results.borrow(), self.placement.requests());
-        // The operator looks only after events, and placement's flush is none.
-        let unread = |number| {
-            let (_, ticket) = results.tickets.iter().find(|it| it.0 == number)?;
-            records.iter().find(|it| it.ticket == *ticket)?.result.clone()
-        };
-        let all =
-            results.all.iter().enumerate().rev().filter_map(|(number, (time, command, result))| {
-                let result = result.clone().or_else(|| unread(number));
-                Some(CommandResult { time: *time, command: command.clone()?, result })
-            });
+        let results = self.operator.results.borrow();
+        let all = results.all.iter().rev().filter_map(|(time, command, result)| {
+            Some(CommandResult { time: *time, command: command.clone()?, result: result.clone() })
+        });
         let mut newest: Vec<_> = all.take(newest).collect();
         newest.reverse();
         newest
@@ -100,26 +91,22 @@ impl Cluster {
         self.operator.results.borrow_mut().all[number].2 = Some(result);
     }
 
-    /// Reads placement's new results.
-    pub(super) fn collect_results(&self) {
-        if self.operator.results.borrow().tickets.is_empty() {
-            return;
-        }
-        let records = self.placement.requests();
-        let seen = std::mem::replace(&mut self.operator.results.borrow_mut().seen, records.clone());
-        if !Arc::ptr_eq(&seen, &records) {
-            self.end_tickets(|ticket| {
-                records.iter().find(|it| it.ticket == ticket)?.result.clone()
-            });
+    /// Notes the events that end a request, or lose its record.
+    pub(crate) fn note_result(&self, event: &EventKind) {
+        match event {
+            EventKind::RequestEnded { ticket, result, .. } => {
+                self.end_tickets(|open| (open == *ticket).then(|| result.clone()));
+            }
+            EventKind::PlacementDiskReplaced { .. } => {
+                self.operator.results.borrow_mut().is_disk_replaced = true;
+            }
+            _ => {}
         }
     }
 
-    pub(super) fn note_replaced_placement_disk(&self) {
-        self.operator.results.borrow_mut().is_disk_replaced = true;
-    }
-
-    /// Ends the requests that placement no longer knows after a restart.
-    pub(super) fn end_forgotten_requests(&self) {
+    /// After a restart of placement, ends the requests that it has forgotten, or whose results reached its disk during the
+    /// crash.
+    pub(super) fn end_interrupted_requests(&self) {
         let result = match std::mem::take(&mut self.operator.results.borrow_mut().is_disk_replaced)
         {
             true => RequestResult::Unknown,
@@ -128,8 +115,9 @@ impl Cluster {
             ),
         };
         let records = self.placement.requests();
-        self.end_tickets(|ticket| {
-            records.iter().all(|it| it.ticket != ticket).then(|| result.clone())
+        self.end_tickets(|ticket| match records.iter().find(|it| it.ticket == ticket) {
+            Some(record) => record.result.clone(),
+            None => Some(result.clone()),
         });
     }
 

@@ -141,7 +141,7 @@ impl Cluster {
         }
         self.connections.restart(Endpoint::Placement);
         self.placement.restart();
-        self.end_forgotten_requests();
+        self.end_interrupted_requests();
         Ok(())
     }
 
@@ -171,6 +171,10 @@ impl Cluster {
             ));
         }
         self.nodes.iter().for_each(|node| node.hold_timers(hold));
+        self.trace.record(match hold {
+            true => EventKind::TimersHeld {},
+            false => EventKind::TimersReleased {},
+        });
         Ok(())
     }
 

@@ -101,7 +101,7 @@ impl Cluster {
         let (number, mut postponed) =
             (self.open_request(&request, command), self.operator.postponed.borrow_mut());
         for overtaken in postponed.extract_if(.., |it| request.replaces(&it.request)) {
-            self.end_request(overtaken.number, RequestResult::replaced_by(&request));
+            self.end_request(overtaken.number, request.result_of_replaced());
         }
         match result {
             Ok((ticket, child)) => {
@@ -144,9 +144,8 @@ impl Cluster {
         }
     }
 
-    /// Reads new results, and sends the postponed requests again.
+    /// Sends the postponed requests again.
     pub(crate) fn repeat_requests(&self) {
-        self.collect_results();
         if !self.placement.is_up() {
             return;
         }

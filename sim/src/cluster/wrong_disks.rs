@@ -149,7 +149,6 @@ impl Cluster {
         if self.placement.is_up() {
             self.placement.crash();
         }
-        self.note_replaced_placement_disk();
         self.disks.placement.erase();
         self.disks.placement.format(copy.map(PlacementDisk::durable_rows).unwrap_or_default());
         self.trace.record(EventKind::PlacementDiskReplaced { is_empty: copy.is_none() });

@@ -70,6 +70,7 @@ impl Observer {
     pub(crate) fn observe(&mut self, cluster: &Cluster, mut each: impl FnMut(&Event)) {
         self.state.expected.add_accepted(cluster);
         cluster.trace.for_each_since(self.seen, |event| {
+            cluster.note_result(&event.kind);
             self.state.note(event);
             self.history.note(event);
             self.traffic.note(event);

@@ -43,7 +43,6 @@ pub(crate) struct ServableRanges {
     disturbed_nodes: Vec<NodeId>,
     /// The delayed messages that are still in flight.
     delayed: BTreeSet<u64>,
-    holds_timers: bool,
     is_outdated: bool,
 }
 
@@ -55,7 +54,6 @@ impl Default for ServableRanges {
             disturbed: Vec::new(),
             disturbed_nodes: Vec::new(),
             delayed: BTreeSet::new(),
-            holds_timers: false,
             is_outdated: true,
         }
     }
@@ -112,14 +110,12 @@ impl ServableRanges {
                 | EventKind::ShardHot { .. }
                 | EventKind::ShardLarge { .. }
                 | EventKind::StepRefused { .. }
+                | EventKind::RequestEnded { .. }
         );
     }
 
     /// The ranges that the cluster can serve now, if they have changed.
     pub(crate) fn update(&mut self, cluster: &Cluster) -> Option<Rc<Vec<KeyRange>>> {
-        // No event says that the timers are held.
-        self.is_outdated |=
-            std::mem::replace(&mut self.holds_timers, cluster.holds_timers()) != self.holds_timers;
         if !std::mem::take(&mut self.is_outdated) {
             return None;
         }
@@ -133,7 +129,7 @@ impl ServableRanges {
         let shards = shards(replicas.iter().filter_map(|r| r.descriptor.clone()));
         let works = |shard: ShardId| {
             let of = replicas.iter().filter(|r| r.address.shard == shard);
-            !self.holds_timers
+            !cluster.holds_timers()
                 && !disturbed.contains(&shard)
                 && can_serve(cluster, &of.collect::<Vec<_>>())
         };

@@ -5,11 +5,13 @@
 
 mod merge;
 mod properties;
+mod request_result;
 mod text;
 
 use serde::{Deserialize, Serialize};
 
 pub use merge::{MergeFailure, MergeStep};
+pub use request_result::RequestResult;
 
 use crate::id::{ClientId, NodeId, ReplicaId, ShardId};
 use crate::key::{Descriptor, Epoch, Key, KeyRange};
@@ -367,6 +369,12 @@ pub enum EventKind {
     DrainEnded { node: NodeId },
     /// A shard has too many keys, so placement splits it at `key`.
     ShardLarge { shard: ShardId, keys: u64, key: Key },
+    /// Placement has stored the result of an operator's request. `change` names the request in a few words.
+    RequestEnded { ticket: u64, change: String, result: RequestResult },
+    /// No replica campaigns because of a timeout from now on.
+    TimersHeld {},
+    /// The election timers run again.
+    TimersReleased {},
 }
 
 /// A single change that placement orders.

@@ -255,6 +255,9 @@ names! {
     NodeDrained: "node_drained",
     DrainEnded: "drain_ended",
     ShardLarge: "shard_large",
+    RequestEnded: "request_ended",
+    TimersHeld: "timers_held",
+    TimersReleased: "timers_released",
 }
 
 #[cfg(test)]

@@ -2,7 +2,9 @@
 
 use std::fmt::{self, Display, Formatter};
 
-use super::{DropReason, EventKind, MergeStep, Origin, PlacementStep, Refusal, Role};
+use super::{
+    DropReason, EventKind, MergeStep, Origin, PlacementStep, Refusal, RequestResult, Role,
+};
 use crate::id::{NodeId, ShardId, term_of};
 use crate::key::KeyRange;
 use crate::operation::WriteAnswer;
@@ -68,6 +70,9 @@ fn world(event: &EventKind, f: &mut Formatter<'_>) -> Option<fmt::Result> {
         }
         E::ShardLarge { shard, keys, key } => {
             write!(f, "placement: {shard} has {keys} keys, and will be split at {key}")
+        }
+        E::RequestEnded { change, result, .. } => {
+            write!(f, "placement, {change}: {}", RequestResult::describe(Some(result)))
         }
         E::DrainStarted { node } => write!(f, "placement drains {node}"),
         E::NodeDrained { node } => write!(f, "{node} is drained"),
@@ -280,6 +285,8 @@ fn fault(event: &EventKind, f: &mut Formatter<'_>) -> Option<fmt::Result> {
         E::DiskSlowed { node, flush_latency_ns } => {
             write!(f, "{node} takes {} to flush its disk", exact(*flush_latency_ns))
         }
+        E::TimersHeld {} => write!(f, "the election timers are held"),
+        E::TimersReleased {} => write!(f, "the election timers run again"),
         E::DiskHeld { node } => write!(f, "{node}'s disk is stuck"),
         E::DiskReleased { node } => write!(f, "{node}'s disk works again"),
         E::DiskFilled { node } => write!(f, "{node}'s disk is full"),

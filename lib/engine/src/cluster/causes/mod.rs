@@ -490,6 +490,8 @@ fn is_from_outside(kind: &EventKind) -> bool {
             | E::StoreReleased { .. }
             | E::DiskFreed { .. }
             | E::ApplyReleased { .. }
+            | E::TimersHeld {}
+            | E::TimersReleased {}
             | E::Noted { .. }
     );
     is_end || Fault::of(kind).is_some()
@@ -520,6 +522,7 @@ fn is_of_placement(kind: &EventKind) -> bool {
             | E::ShardHot { .. }
             | E::ShardLarge { .. }
             | E::NodeDrained { .. }
+            | E::RequestEnded { .. }
             | E::BalanceMoves { .. }
             | E::TransferDropped { .. }
             | E::MergeStarted { .. }
