@@ -124,7 +124,7 @@ const ACTIONS = {
     toggle(
       ({ node }) => node?.status === 'paused',
       [
-        'Freeze',
+        'Pause node',
         'Stop the node, but keep its memory',
         ({ node }) => ({ type: 'pause', node }),
         ({ node }) => node?.status === 'down' && `${node.name} is down`,

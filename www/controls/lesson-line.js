@@ -81,7 +81,7 @@ export class LessonLine {
   #drawTry({ commentary }) {
     const { lesson, lessonSwitch, followsLesson, hasClassroomTools } = commentary ?? {};
     if (!lesson || (followsLesson && !hasClassroomTools)) return nothing;
-    const name = lessonSwitch?.own ?? lesson.name;
+    const name = lessonSwitch?.thisRun ?? lesson.name;
     return followsLesson
       ? html`<button type="button" class="link" title="Stop the lesson here, and go on by hand" @click=${() => this.session.takeOver()}>Try it yourself</button>`
       : html`<button type="button" class="link" @click=${() => this.session.startScenario(name)}>Restart the lesson</button>`;
@@ -122,7 +122,7 @@ export class LessonLine {
     const { store, session } = this;
     await session.lastAction;
     const { commentary, view, playing, isRunningScript } = store.state;
-    const other = commentary?.lessonSwitch?.other;
+    const other = commentary?.lessonSwitch?.otherRun;
     if (!other || !view) return;
     if (!commentary?.lesson?.rule) {
       await session.startScenario(other);

@@ -63,7 +63,7 @@ export class Next {
     if (action.answers) return session.playToAnswer();
     if (action.opensGallery) return this.dialogs.openGallery();
     // Both runs of a lesson share one entry of the browser's history.
-    if (scenario && scenario === store.state.commentary?.lessonSwitch?.other)
+    if (scenario && scenario === store.state.commentary?.lessonSwitch?.otherRun)
       return session.startScenario(scenario);
     if (scenario !== undefined) return this.history.visit(scenario);
     const { view, isRunningScript, bookmark } = store.state;

@@ -11,7 +11,7 @@ import { NO_STOPS } from './stops.js';
 const TIME_SHARE = 0.04;
 /** Shortest wall time between two keyframes. */
 const APART_MS = 250;
-/** The same at full speed, when the engine has no time to spare. A seek then takes about as long. */
+/** Shortest wall time between two keyframes at full speed. A seek then takes about as long. */
 const FAST_APART_MS = 400;
 /** Users notice the delay if taking a keyframe takes longer than this. Such keyframes are further apart. */
 const NOTICEABLE_MS = 40;

@@ -15,7 +15,7 @@ const SEEK_SLICE_MS = 100;
 /** A seek to a step takes a keyframe this many steps before it, because users often step back several times. */
 const STEPS_BEFORE = 100;
 /** A seek that has to simulate more than this takes long enough to notice. */
-const LONG_WAY_NS = 3e9;
+const SLOW_SEEK_NS = 3e9;
 /** A run with several shards opens this long after its start, when they have elected their leaders. */
 const FIRST_LEADERS_NS = 100e6;
 /** How long a replay continues after its last command: see `RUN_ON` in lib/engine/src/replay/plan.rs. */
@@ -280,7 +280,7 @@ export class Run {
       if (
         keyframe !== null &&
         target.to === 'time' &&
-        target.at > this.position.timeNs + LONG_WAY_NS
+        target.at > this.position.timeNs + SLOW_SEEK_NS
       ) {
         this.cachedView = null;
         showStart?.();

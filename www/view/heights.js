@@ -23,7 +23,7 @@ const DOT_LINES_MAX = 6;
 /** @type {RowHeights} */
 const CONDENSED = { lane: 8, chipH: 26, keysH: 8, lineH: 0, logH: 0, labelH: 0 };
 /** @type {Range} */
-const NONE = [0, 0, 0];
+const NO_HEIGHT = [0, 0, 0];
 
 /**
  * @param {Size} size
@@ -101,34 +101,34 @@ function partsOf(size, { colW, isStacked, isClientBeside }, plan) {
         : isStacked
           ? [hasWords ? 44 : 22, 45, 46]
           : [hasWords ? 30 : 22, 38, 44],
-      !size.keyed ? NONE : plus(values > 0 ? [17, 36, 44] : plan.hasBlocks ? block : [3, 5, 8], 4),
-      isOpen ? plus(times([18, 23, 29], plan.entries), 2) : NONE,
-      isOpen && size.hasLabels ? [20, 22, 26] : NONE,
+      !size.keyed ? NO_HEIGHT : plus(values > 0 ? [17, 36, 44] : plan.hasBlocks ? block : [3, 5, 8], 4),
+      isOpen ? plus(times([18, 23, 29], plan.entries), 2) : NO_HEIGHT,
+      isOpen && size.hasLabels ? [20, 22, 26] : NO_HEIGHT,
     ];
     return ranges;
   };
   /** @satisfies {Record<string, Range>} */
   const fixed = {
-    heatH: hasBar ? steady(0, 0, 54) : NONE,
-    barH: hasBar ? steady(24, 24, 34) : NONE,
+    heatH: hasBar ? steady(0, 0, 54) : NO_HEIGHT,
+    barH: hasBar ? steady(24, 24, 34) : NO_HEIGHT,
     flowH: hasBar
       ? steady(size.hasHandle ? 30 : hasWalls ? 20 : 6, 24, 68)
       : [hasWalls ? 20 : 1, 20, 20],
-    siteH: size.sites.length > 0 ? steady(26, 26, 32) : NONE,
+    siteH: size.sites.length > 0 ? steady(26, 26, 32) : NO_HEIGHT,
     headH: steady(26, 26, 36),
-    linksH: size.hasLinks ? [17, 17, 17] : NONE,
+    linksH: size.hasLinks ? [17, 17, 17] : NO_HEIGHT,
     // What is visible of rows that scroll.
-    scrolledH: many ? [90, 176, 42 * size.rows.length] : NONE,
+    scrolledH: many ? [90, 176, 42 * size.rows.length] : NO_HEIGHT,
     // Room for the shard that a split will add.
-    spareH: hasBar && size.rows.length === 1 && !size.logShard ? [0, 0, 110] : NONE,
+    spareH: hasBar && size.rows.length === 1 && !size.logShard ? [0, 0, 110] : NO_HEIGHT,
     footH: many ? [4, 4, 4] : size.hasGauges ? [14, 22, 26] : [14, 16, 18],
     queueH:
       clients === 0
-        ? NONE
+        ? NO_HEIGHT
         : plus(plan.hasDots ? [dots, dots, dots] : times([23, 23, 29], clients), QUEUE_GAP),
-    clientLaneH: size.hasClient ? [21, 30, 48] : NONE,
+    clientLaneH: size.hasClient ? [21, 30, 48] : NO_HEIGHT,
     clientH:
-      size.hasClient && !isClientBeside ? plus(times([15, 17, 20], plan.requests + 1), 6) : NONE,
+      size.hasClient && !isClientBeside ? plus(times([15, 17, 20], plan.requests + 1), 6) : NO_HEIGHT,
   };
   return { fixed, rows: many ? [] : size.rows.map(row) };
 }

@@ -183,9 +183,9 @@ function afterScenario(state) {
   /** @type {(label: string, about: string, scenario: string) => Action} */
   const start = (label, about, scenario) => ({ label, about, scenario, busy: false });
   if (lesson && !commentary?.steps.some(({ id }) => id === 'ending'))
-    return start('Start again', 'Play the whole lesson', lessonSwitch?.own ?? lesson.name);
+    return start('Start again', 'Play the whole lesson', lessonSwitch?.thisRun ?? lesson.name);
   if (lessonSwitch && !lessonSwitch.isFlipped)
-    return start(...lessonSwitch.invitation, lessonSwitch.other);
+    return start(...lessonSwitch.invitation, lessonSwitch.otherRun);
   return toNextUnit(state);
 }
 

@@ -172,7 +172,7 @@ export class Scene {
         replicas,
         geometry,
         cellFinder(view, sceneDetails),
-        recedingIn(focus, state),
+        isOutsideSubject(focus, state),
       );
       this.chips.update(view, places, geometry, {
         selection,
@@ -438,7 +438,7 @@ function logOf(focus, { commentary, isDetailed }, view) {
  * @param {State} state
  * @returns {(replica: Replica) => boolean}
  */
-function recedingIn(focus, state) {
+function isOutsideSubject(focus, state) {
   const shards = focus?.shards ?? [];
   const own = headlineOf(state)?.shard;
   return ({ shard }) => shards.length > 0 && !shards.includes(shard) && shard !== own;

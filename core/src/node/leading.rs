@@ -10,9 +10,9 @@ use crate::runtime::Time;
 
 /// What a write costs a single replica, in percent of what it costs the leader of three. `docs/figures.md` has the
 /// measurements.
-const ALONE_PERCENT: u32 = 53;
+const ONE_VOTER_PERCENT: u32 = 53;
 /// The same for the leader of five.
-const FIVE_PERCENT: u32 = 122;
+const FIVE_VOTERS_PERCENT: u32 = 122;
 
 /// What a write costs the leader of so many replicas, in percent of another operation. Other numbers than 1, 3 and 5
 /// lie on the lines through those.
@@ -20,8 +20,8 @@ const FIVE_PERCENT: u32 = 122;
 #[must_use]
 pub fn write_cost_percent(replicas: u16) -> u32 {
     match u32::from(replicas) {
-        replicas @ ..3 => 100 - (3 - replicas) * (100 - ALONE_PERCENT) / 2,
-        replicas => 100 + (replicas - 3) * (FIVE_PERCENT - 100) / 2,
+        replicas @ ..3 => 100 - (3 - replicas) * (100 - ONE_VOTER_PERCENT) / 2,
+        replicas => 100 + (replicas - 3) * (FIVE_VOTERS_PERCENT - 100) / 2,
     }
 }
 

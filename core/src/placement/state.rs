@@ -50,7 +50,7 @@ pub(super) struct State {
     pub(super) work: Work,
 }
 
-/// What ends with a crash.
+/// The state that placement keeps only in memory, and loses in a crash.
 #[derive(Default)]
 pub(super) struct Work {
     is_up: bool,

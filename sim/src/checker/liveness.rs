@@ -1,4 +1,8 @@
 //! Helpers for the liveness properties: how long conditions have held, and which shards are healthy.
+//!
+//! `T4` to `T8` apply only while a majority of the nodes is healthy, and ignore a shard that has lost the disks of most of
+//! its replicas. A damaged replica is no part of a healthy quorum, even on a healthy node. `T4` to `T6` do not expect a
+//! drained node to get replicas.
 
 use std::time::Duration;
 

@@ -23,7 +23,7 @@ pub struct Commentary {
     pub steps: Vec<StepCaption>,
     /// Whether the headline is a step that the view lacks. Otherwise it is the view's newest caption.
     pub has_headline: bool,
-    /// Whether the narrator decides which events matter. Under a script's own captions, all major ones do.
+    /// Whether the narrator chooses the events that playback stops at. If a script has captions, it stops at every major event.
     pub is_narrated: bool,
     /// Whether a command still lacks the step that says how it ended, or why it is stuck.
     pub owes_answer: bool,

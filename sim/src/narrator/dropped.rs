@@ -16,14 +16,14 @@ use shardscope_core::traffic::Endpoint;
 const RETRY_MAX: Duration = Duration::from_secs(1);
 
 #[derive(Default)]
-pub(super) struct Dropped {
+pub(super) struct DroppedMessages {
     /// The message that the next command will drop, and the index of its first entry.
     doomed: Option<(Flight, Option<u64>)>,
     /// The same after the command, with its time.
     followed: Option<(Flight, Option<u64>, Time)>,
 }
 
-impl Dropped {
+impl DroppedMessages {
     pub(super) fn owes_answer(&self) -> bool {
         self.followed.is_some()
     }

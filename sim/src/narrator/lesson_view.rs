@@ -40,16 +40,16 @@ pub struct RuleView {
 #[serde(rename_all = "camelCase")]
 #[non_exhaustive]
 pub struct SwitchView {
-    /// Its words.
+    /// The text beside the switch.
     pub label: &'static str,
-    /// A rule is on in the first run, and a choice in the second.
+    /// Whether the switch is drawn as on. A lesson about a rule starts with it on, and one about a choice with it off.
     pub is_on: bool,
     /// Whether this is the second run.
     pub is_flipped: bool,
     /// The name of this run in links.
-    pub own: String,
-    /// That of the other run.
-    pub other: String,
+    pub this_run: String,
+    /// The name of the other run in links.
+    pub other_run: String,
     /// The two lines of the button that leads to the second run.
     pub invitation: (&'static str, &'static str),
     /// The headings of the two results.

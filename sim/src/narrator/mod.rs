@@ -79,7 +79,7 @@ pub(crate) struct Narrator {
     changes: change::Changes,
     drain: drain::Drain,
     requests: requests::Requests,
-    dropped: dropped::Dropped,
+    dropped: dropped::DroppedMessages,
     /// `None` if the run is no lesson, has all rules, and has never had its timers held.
     lesson_past: Option<LessonPast>,
     /// The number of the last event at the last update.

@@ -67,7 +67,7 @@ impl Split {
             }
             EventKind::WriteApplied { shard, client, index: at, .. }
                 if (shard == cut.child || shard == cut.parent && at > index)
-                    // Earlier, it would hide the sentence about the split itself.
+                    // Before the new shard exists, this sentence would hide the one about the split.
                     && self.has_child
                     && self.informed & (1 << (client.0 % 64)) == 0
                     && !std::mem::replace(&mut self.has_passed_write, true) =>

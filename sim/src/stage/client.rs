@@ -24,11 +24,11 @@ const WAIT_MAX_NS: u64 = 8_000_000_000;
 #[serde(rename_all = "camelCase")]
 #[non_exhaustive]
 pub struct ClientHistory {
-    /// Its latest requests, oldest first.
+    /// The client's latest requests, oldest first.
     pub requests: Vec<RequestLine>,
-    /// Its routes, once a shard was split.
+    /// The leader that the client has cached for each shard; empty until the first split.
     pub routes: Wordings,
-    /// Which nodes it reaches, unless that is all of them.
+    /// Which nodes the client reaches, unless that is all of them.
     pub reach: Wordings,
     /// The key and the value that the page offers for a request by hand.
     pub next_write: (u64, u64),

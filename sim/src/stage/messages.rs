@@ -61,7 +61,7 @@ pub struct LostMessage {
 }
 
 impl Subject {
-    /// The messages that carry it, oldest first. `entries` are those that it is about.
+    /// The messages in flight that belong to the subject, oldest first. `entries` are the subject's log entries.
     pub(crate) fn carriers(self, entries: &[Entry], cluster: &Cluster) -> Vec<Carrier> {
         cluster.wire.in_flight(|messages| {
             let carriers = messages.filter(|(_, is_held)| !is_held).filter_map(|(message, _)| {

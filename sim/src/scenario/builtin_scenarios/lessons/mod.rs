@@ -162,9 +162,9 @@ impl Lesson {
                 ["With the rule", "Without it"],
             ),
         };
-        let (own, other) = if is_flipped { (second, first) } else { (first, second) };
+        let (this_run, other_run) = if is_flipped { (second, first) } else { (first, second) };
         let is_on = is_flipped == self.choice.is_some();
-        Some(SwitchView { label, is_on, is_flipped, own, other, invitation, headings })
+        Some(SwitchView { label, is_on, is_flipped, this_run, other_run, invitation, headings })
     }
 
     /// The rule that these options switch off. Outside its lesson, an ordinary option is only a setting.
