@@ -96,6 +96,8 @@ async function walk(page, browser, seed, moments) {
     });
   };
 
+  // The gallery opens only when its scripts have loaded, which can be after the walk has gone on.
+  await page.addLocatorHandler(page.locator('dialog[open]'), () => page.keyboard.press('Escape'));
   const start = oneOf(STARTS[seed % STARTS.length] ?? []);
   await open(page, `?speed=10&seed=${seed}${start && `#scenario=${start}`}`);
   await rest();
