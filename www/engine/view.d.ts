@@ -147,6 +147,10 @@ export declare class Engine {
   replayStatistics(outcomes: Array<ReplayOutcome>): ReplayStatistics;
   /** The title of a script; '' if it has none. */
   scriptTitle(text: string): string;
+  /** The first caption of a script; '' if it has none. */
+  firstCaption(text: string): string;
+  /** Whether this build has made a recording, and the digest of the sources of the build that has. */
+  originOf(text: string): [boolean, string];
   /** The names of all commands. */
   commands(): Array<string>;
   /** An example of every command, by topic. */
@@ -300,11 +304,11 @@ export type Client = {
   unknown: number, };
 
 export type ClientHistory = {
-  /** Its latest requests, oldest first. */
+  /** The client's latest requests, oldest first. */
   requests: Array<RequestLine>,
-  /** Its routes, once a shard was split. */
+  /** The leader that the client has cached for each shard; empty until the first split. */
   routes: Array<string>,
-  /** Which nodes it reaches, unless that is all of them. */
+  /** Which nodes the client reaches, unless that is all of them. */
   reach: Array<string>,
   /** The key and the value that the page offers for a request by hand. */
   nextWrite: [number, number], };
@@ -366,7 +370,7 @@ export type Command = { "type": "next_phase" } | { "type": "phase",
   /** Of which shard. */
   shard: ShardId,
   /** On which node. */
-  node: NodeId, } | { "type": "hold_apply",
+  node: NodeId, } | { "type": "hold_timers" } | { "type": "release_timers" } | { "type": "hold_apply",
   /** On which node. */
   node: NodeId,
   /** Of which shard. */
@@ -450,7 +454,7 @@ export type Command = { "type": "next_phase" } | { "type": "phase",
   /** Which node. */
   node: NodeId, } | { "type": "undrain",
   /** Which node. */
-  node: NodeId, } | { "type": "hold_timers" } | { "type": "release_timers" };
+  node: NodeId, };
 
 export type CommandReference = {
   /** What it is about. */
@@ -465,7 +469,7 @@ export type Commentary = {
   steps: Array<StepCaption>,
   /** Whether the headline is a step that the view lacks. Otherwise it is the view's newest caption. */
   hasHeadline: boolean,
-  /** Whether the narrator decides which events matter. Under a script's own captions, all major ones do. */
+  /** Whether the narrator chooses the events that playback stops at. If a script has captions, it stops at every major event. */
   isNarrated: boolean,
   /** Whether a command still lacks the step that says how it ended, or why it is stuck. */
   owesAnswer: boolean,
@@ -773,16 +777,16 @@ export type Lesson = {
   rule: Rule | null, };
 
 export type LessonSwitch = {
-  /** Its words. */
+  /** The text beside the switch. */
   label: string,
-  /** A rule is on in the first run, and a choice in the second. */
+  /** Whether the switch is drawn as on. A lesson about a rule starts with it on, and one about a choice with it off. */
   isOn: boolean,
   /** Whether this is the second run. */
   isFlipped: boolean,
   /** The name of this run in links. */
-  own: string,
-  /** That of the other run. */
-  other: string,
+  thisRun: string,
+  /** The name of the other run in links. */
+  otherRun: string,
   /** The two lines of the button that leads to the second run. */
   invitation: [string, string],
   /** The headings of the two results. */
@@ -923,24 +927,20 @@ export type Message = {
   summary: string, };
 
 export type MessageDiagram = {
-  /** The messages and events that fit in the diagram. */
-  history: MessageHistory,
+  /** Start of the period. */
+  fromNs: number,
+  /** End of the period. */
+  toNs: number,
+  /** The messages that fit in the diagram, in the order in which they were sent. */
+  messages: Array<SentMessage>,
+  /** The major events, in order. */
+  events: Array<EventView>,
   /** How many heartbeats, entries and confirmations of reads are left out, because there are too many. */
   folded: number,
   /** Before this time, other messages are missing too. */
   completeFromNs: number,
   /** The elections, splits and snapshots. */
   activities: Array<Activity>, };
-
-export type MessageHistory = {
-  /** Start of the period. */
-  fromNs: number,
-  /** End of the period. */
-  toNs: number,
-  /** The messages, in the order in which they were sent. */
-  messages: Array<SentMessage>,
-  /** The major events, in order. */
-  events: Array<EventView>, };
 
 export type MessageKind = "vote" | "pre_vote" | "append" | "heartbeat" | "snapshot" | "transfer" | "write" | "read" | "read_index" | "placement";
 
@@ -1005,7 +1005,7 @@ export type Node = {
   queued: number,
   /** The number of times that it has started. */
   starts: number,
-  /** How many replicas it has of the shards that [`View::sleepers`](super::View::sleepers) summarizes. */
+  /** How many replicas it has of the [sleeping ranges](super::View::sleeping_ranges). */
   sleepingReplicas: number, };
 
 export type NodeId = number;
@@ -1105,8 +1105,9 @@ export type PartitionSide = {
   nodes: Array<number>,
   /** The shards for which its running nodes are a majority, by their own newest membership. */
   majorityOf: Array<number>,
-  /** If there is only one shard: how many of how many voters it has. A joint configuration has two such counts. */
-  counts: Array<[number, number]>, };
+  /** If there is only one shard: how many of how many voters the side has, and whether that is a majority. A joint
+ * configuration has two such counts. */
+  counts: Array<[number, number, boolean]>, };
 
 export type PendingRequest = {
   /** The client's id. */
@@ -1549,6 +1550,8 @@ export type SceneDetails = {
   served: [number, number] | null,
   /** Where the nodes are; empty if all are in one site. */
   sites: Array<Site>,
+  /** The shards of which no majority of the voters is running. A joint configuration needs two majorities. */
+  withoutMajority: Array<number>,
   /** The nodes that run no replica yet, because they are checking their disks. */
   starting: Array<number>,
   /** The nodes that have met another history of the cluster, and serve nothing. */
@@ -1843,7 +1846,7 @@ export type View = {
   keySpace: KeySpace,
   /** All nodes, by id. */
   nodes: Array<Node>,
-  /** The shards, by range, except for those in [`sleepers`](Self::sleepers). */
+  /** The shards, by range, except for those in [`sleeping_ranges`](Self::sleeping_ranges). */
   shards: Array<Shard>,
   /** Sleeping shards, by range. Only a view with many shards summarizes them here. */
   sleepingRanges: Array<SleepingRange>,
@@ -1882,6 +1885,8 @@ export type Violation = {
   id: string,
   /** The property's name, such as `election safety`. */
   name: string,
+  /** Whether it is a property of liveness. Otherwise it is one of safety. */
+  isAboutProgress: boolean,
   /** What the checker found, in a sentence. */
   text: string,
   /** The event at which it was found. */
