@@ -6,7 +6,8 @@ use crate::traffic::Endpoint;
 
 impl EventKind {
     /// Whether this is a major event, which the page lists even when the simulation runs fast. All events are major
-    /// except those of messages, single entries and client operations.
+    /// except those of messages, single entries and client operations. The result of a request is no major event either,
+    /// because the change that it reports has one.
     #[must_use]
     pub fn is_major(&self) -> bool {
         if let Self::RouteRepaired { from, to, .. } = self {
@@ -26,6 +27,7 @@ impl EventKind {
                 | Self::Scanned { .. }
                 | Self::Completed { .. }
                 | Self::SnapshotTaken { .. }
+                | Self::RequestEnded { .. }
         )
     }
 
