@@ -22,6 +22,8 @@ const COMMANDS: [&str; 9] = [
     "hold_timers",
     "next_phase",
 ];
+const SCENARIOS: [&str; 6] =
+    ["classroom", "why-majority", "one-write", "why-vote", "why-read", "why-epoch"];
 /// The last one is refused in the middle.
 const SCRIPTS: [&str; 3] = [
     "say \"Soon – it’s “n2”\"\nafter 30 ms pause n2 for 40 ms\nwait 20 ms",
@@ -33,8 +35,9 @@ fn now(session: &Session) -> shardscope_sim::Moment {
     session.run().simulation().moment()
 }
 
-fn screen(session: &Session) -> (Digest, Commentary, bool) {
-    (session.run().simulation().digest(), Simulation::commentary(session), session.is_in_past())
+fn screen(session: &Session) -> (Digest, Commentary, [bool; 2]) {
+    let state = [session.is_in_past(), session.run().is_running_script()];
+    (session.run().simulation().digest(), Simulation::commentary(session), state)
 }
 
 /// Opens a text as the page does: to the end of its branch, and then back to the bookmark.
@@ -69,7 +72,7 @@ fn submit(session: &mut Session, line: &str) -> bool {
 fn walk(seeds: std::ops::Range<u64>) {
     for seed in seeds {
         let mut rng = Runtime::new(seed, WakeOrder::Fifo).rng("a reader", &[]);
-        let name = ["classroom", "why-majority", "one-write", "why-vote"][rng.index(4)];
+        let name = SCENARIOS[rng.index(SCENARIOS.len())];
         let options = Scenario::named(name).expect(name).options(seed);
         let mut session = Session::new(&options).expect("valid");
         for action in 0..20 {
@@ -91,8 +94,8 @@ fn walk(seeds: std::ops::Range<u64>) {
                         session.run_script(script.expect("valid")).expect("there is room");
                     }
                     let end = SeekTarget::Time(time_ns + 1 + rng.below(150 * MS));
-                    // The page reports a refused line, and the reader plays on.
-                    while session.advance(end, stops, || true).is_err() {}
+                    // The page pauses at a refused line, and the reader may play on.
+                    while session.advance(end, stops, || true).is_err() && rng.below(2) == 0 {}
                 }
             }
             let opened = open(&share(&mut session));
@@ -117,6 +120,16 @@ fn a_shared_run_opens_where_its_reader_was() {
 #[ignore = "long: runs with `cargo xtask test --all`"]
 fn two_hundred_runs_open_where_their_readers_were() {
     walk(4..204);
+}
+
+#[test]
+fn a_script_that_was_refused_has_ended_in_its_link_too() {
+    let mut session = classroom();
+    let script = Script::parse("after 5 ms heal\nresume n3\nwait 1 s").expect("valid");
+    session.run_script(script).expect("there is room");
+    let end = SeekTarget::Time(2_000 * MS);
+    session.advance(end, StopConditions::default(), || true).expect_err("n3 is not paused");
+    assert!(!open(&share(&mut session)).run().is_running_script());
 }
 
 #[test]

@@ -38,6 +38,8 @@ pub struct Run<C> {
     scripts: Vec<StartedScript>,
     /// The scripts that start later on this branch.
     scheduled_scripts: VecDeque<StartedScript>,
+    /// [`StartedScript::refused_at`] for each script of this branch, including what lies ahead.
+    scheduled_refusals: Vec<Option<Moment>>,
     /// Set if this run replays a recording.
     divergence: Option<DivergenceCheck>,
 }
@@ -49,6 +51,9 @@ pub struct StartedScript {
     pub at: Moment,
     /// The script.
     pub script: Script,
+    /// When a refused line ended the script. The refusal leaves no other trace in the run.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub refused_at: Option<Moment>,
 }
 
 /// Why [`Run::advance`] returned.
@@ -141,6 +146,7 @@ impl<C: SimulatedCluster> Run<C> {
             by_script: Vec::new(),
             scripts: Vec::new(),
             scheduled_scripts: VecDeque::new(),
+            scheduled_refusals: Vec::new(),
             divergence: None,
         })
     }
@@ -213,6 +219,7 @@ impl<C: SimulatedCluster> Run<C> {
         let later = branch.given.iter().cloned().enumerate().skip(done);
         self.scheduled = later.filter(|(_, given)| !given.by_script).collect();
         self.scheduled_scripts = branch.scripts.iter().skip(self.scripts.len()).cloned().collect();
+        self.scheduled_refusals = branch.scripts.iter().map(|script| script.refused_at).collect();
     }
 
     /// Carries out a command. The scheduled commands and scripts are dropped.
@@ -251,6 +258,7 @@ impl<C: SimulatedCluster> Run<C> {
     pub(crate) fn clear_schedule(&mut self) {
         self.scheduled.clear();
         self.scheduled_scripts.clear();
+        self.scheduled_refusals.clear();
     }
 
     /// Cancels a script that was started at the current moment, as if it had never been started.
@@ -289,7 +297,11 @@ impl<C: SimulatedCluster> Run<C> {
         (self.script_warning, self.waits_since) = (None, None);
         self.replaced_script =
             self.script.replace(ScriptRunner::new(script.clone(), &self.simulation));
-        self.scripts.push(StartedScript { at: self.simulation.log().moment(), script });
+        self.scripts.push(StartedScript {
+            at: self.simulation.log().moment(),
+            script,
+            refused_at: None,
+        });
     }
 
     /// Starts the next scheduled script if it is due. Returns whether it was.
@@ -306,8 +318,15 @@ impl<C: SimulatedCluster> Run<C> {
         }
     }
 
-    /// Ends a script that has nothing left to do. Returns whether it did.
+    /// Ends a script that has nothing left to do, or that this branch is known to refuse here. Returns whether it did.
     fn end_script_if_over(&mut self) -> bool {
+        let last = self.scripts.len().checked_sub(1).filter(|_| self.is_running_script());
+        if let Some(refused_at) = last.and_then(|last| *self.scheduled_refusals.get(last)?)
+            && refused_at.position() == self.simulation.log().moment().position()
+        {
+            self.end_refused_script();
+            return true;
+        }
         let is_over = self.script.as_mut().is_some_and(|script| script.is_over(&self.simulation));
         if is_over {
             self.end_script();
@@ -435,19 +454,26 @@ impl<C: SimulatedCluster> Run<C> {
                 Ok(Some(limit))
             }
             Some(NextStep::Refuse(error)) => {
-                self.end_script();
+                self.end_refused_script();
                 Err(error.into())
             }
             Some(NextStep::Run(step)) => {
                 let Some(command) = step.command else { return Ok(None) };
                 if let Err(refused) = self.simulation.submit(command) {
-                    self.end_script();
+                    self.end_refused_script();
                     return Err(ScriptError::refused(step.line, &refused).into());
                 }
                 self.by_script.push(now.commands);
                 Ok(None)
             }
         }
+    }
+
+    fn end_refused_script(&mut self) {
+        if let Some(started) = self.scripts.last_mut() {
+            started.refused_at = Some(self.simulation.log().moment());
+        }
+        self.end_script();
     }
 
     fn end_script(&mut self) {

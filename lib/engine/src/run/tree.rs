@@ -233,6 +233,9 @@ impl BranchTree {
             return;
         }
         current.given.extend(run.commands_since(current.given.len()));
+        for (known, own) in current.scripts.iter_mut().zip(run.scripts()) {
+            known.refused_at = known.refused_at.or(own.refused_at);
+        }
         // After a seek to the head, a script that was started there has yet to start again, so keep it.
         let known = current.scripts.len();
         current.scripts.extend(run.scripts().iter().skip(known).cloned());
