@@ -34,11 +34,7 @@ test('a recording can be opened as other programs save it', { tag: '@nightly' },
   await button(page, 'Save as a file').click();
   const text = `\ufeff${await readFile(await (await download).path(), 'utf8')}\r\n`;
   const littleEndian = Buffer.from(text, 'utf16le');
-  for (const file of [
-    Buffer.from(text),
-    littleEndian,
-    Buffer.from(littleEndian).swap16(),
-  ]) {
+  for (const file of [Buffer.from(text), littleEndian, Buffer.from(littleEndian).swap16()]) {
     await open(page, '?seed=11');
     await drop(page, 'run.json', file);
     await expect(page.getByTestId('digest')).toHaveText(last);

@@ -101,7 +101,9 @@ function partsOf(size, { colW, isStacked, isClientBeside }, plan) {
         : isStacked
           ? [hasWords ? 44 : 22, 45, 46]
           : [hasWords ? 30 : 22, 38, 44],
-      !size.keyed ? NO_HEIGHT : plus(values > 0 ? [17, 36, 44] : plan.hasBlocks ? block : [3, 5, 8], 4),
+      !size.keyed
+        ? NO_HEIGHT
+        : plus(values > 0 ? [17, 36, 44] : plan.hasBlocks ? block : [3, 5, 8], 4),
       isOpen ? plus(times([18, 23, 29], plan.entries), 2) : NO_HEIGHT,
       isOpen && size.hasLabels ? [20, 22, 26] : NO_HEIGHT,
     ];
@@ -128,7 +130,9 @@ function partsOf(size, { colW, isStacked, isClientBeside }, plan) {
         : plus(plan.hasDots ? [dots, dots, dots] : times([23, 23, 29], clients), QUEUE_GAP),
     clientLaneH: size.hasClient ? [21, 30, 48] : NO_HEIGHT,
     clientH:
-      size.hasClient && !isClientBeside ? plus(times([15, 17, 20], plan.requests + 1), 6) : NO_HEIGHT,
+      size.hasClient && !isClientBeside
+        ? plus(times([15, 17, 20], plan.requests + 1), 6)
+        : NO_HEIGHT,
   };
   return { fixed, rows: many ? [] : size.rows.map(row) };
 }

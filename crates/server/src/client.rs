@@ -80,7 +80,7 @@ pub fn add_client(host: &Host, session: u64, load: LoadOptions) -> Client {
 /// The client id of a session. No other session has it.
 #[must_use]
 pub fn client_id(session: u64) -> ClientId {
-    ClientId((1 << 16) + session - FIRST_OWN_ID)
+    ClientId(session - FIRST_OWN_ID + (1 << 16))
 }
 
 /// Carries out one operation. A scan passes each pair that it finds to `on_pair`, in key order.

@@ -50,6 +50,7 @@ pub(crate) struct Health {
 }
 
 /// What a node has answered.
+#[allow(clippy::large_enum_variant, reason = "nearly every answer is a report")]
 enum Answer {
     Report(Inspection),
     /// It belongs to another cluster.

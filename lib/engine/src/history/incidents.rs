@@ -201,7 +201,7 @@ impl Incidents {
             |node: &NodeId| self.last.iter().any(|i| i.stops_at(last.at) && i.fault.is_at(node.0));
         let is_stranded = |shard: &&ShardId| {
             let copies = || self.copies.keys().filter(|(of, _)| of == *shard).map(|(_, node)| node);
-            !has_majority(copies(), |node| !is_stopped(&node))
+            !has_majority(copies(), |node| !is_stopped(node))
         };
         last.shards.iter().filter(is_stranded).copied().collect()
     }

@@ -147,7 +147,7 @@ impl OutageHistory {
     #[must_use]
     pub fn outages(&self, now: Time) -> Vec<Outage> {
         let mut all: Vec<Outage> =
-            self.interruptions(now).iter().map(Interruption::to_outage).collect();
+            self.interruptions(now).iter().copied().map(Interruption::to_outage).collect();
         all.sort_by_key(|outage| outage.to_ns.unwrap_or(u64::MAX));
         all
     }

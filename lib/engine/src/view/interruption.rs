@@ -117,8 +117,8 @@ impl Interruption {
 
     /// Combines its times and its explanation into one record.
     #[must_use]
-    pub(crate) fn to_outage(&self) -> Outage {
-        let Self { first, last, from_ns, to_ns, .. } = *self;
+    pub(crate) fn to_outage(self) -> Outage {
+        let Self { first, last, from_ns, to_ns, .. } = self;
         Outage { first, last, from_ns, to_ns, ..self.explanation.unwrap_or_default() }
     }
 }
