@@ -20,7 +20,7 @@ use super::types::{Membership, ReplicaNode};
 
 /// Maximum number of client sessions that a shard keeps. Beyond it, the shard evicts the session with the smallest id.
 /// It then refuses the writes of all clients with smaller ids than it remembers, because such a write may be a retry.
-pub(crate) const SESSIONS_MAX: usize = 1 << 16;
+pub const SESSIONS_MAX: usize = 1 << 16;
 
 /// One shard's state at one log index. Cheap to clone: data and sessions are shared until one side
 /// writes.

@@ -70,7 +70,7 @@ impl<T> Sender<T> {
     }
 
     /// Lets `modify` change the value in place. Notifies the receivers if `modify` returns true.
-    pub(crate) fn send_if_modified(&self, modify: impl FnOnce(&mut T) -> bool) -> bool {
+    pub fn send_if_modified(&self, modify: impl FnOnce(&mut T) -> bool) -> bool {
         let modified = modify(&mut *self.0.value.try_borrow_mut().expect(BORROWED));
         if modified {
             self.0.changed();
@@ -84,7 +84,7 @@ impl<T> Sender<T> {
     }
 
     /// A receiver that has seen the current value.
-    pub(crate) fn subscribe(&self) -> Receiver<T> {
+    pub fn subscribe(&self) -> Receiver<T> {
         Receiver::new(&self.0, self.0.version.get())
     }
 }
@@ -143,7 +143,7 @@ impl<T> Receiver<T> {
     }
 
     /// Borrows the value and marks it as seen.
-    pub(crate) fn borrow_and_update(&mut self) -> Ref<'_, T> {
+    pub fn borrow_and_update(&mut self) -> Ref<'_, T> {
         self.seen = self.channel.version.get();
         self.channel.value.borrow()
     }
