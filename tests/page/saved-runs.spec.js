@@ -79,6 +79,18 @@ test(
   },
 );
 
+test('a verdict is not the headline of another branch', NIGHTLY, async ({ page, browser }) => {
+  await open(page, '?speed=100#scenario=challenge-upgrade');
+  await button(page, 'Test my cluster').click();
+  await expect(page.locator('#headline')).toContainText('Not yet.');
+  await page.locator('[data-power="5"]').click();
+  await expect(columnOf(page, 5)).toHaveText('n5 down');
+  await page.locator('#undo').click();
+  await expect(columnOf(page, 5)).toHaveText('n5');
+  await expect(page.locator('#headline')).not.toContainText('Not yet.');
+  await expectAllWaysOut(page, await newProfile(browser));
+});
+
 test('Share pauses, and a file opens at its rewound moment', NIGHTLY, async ({ page, browser }) => {
   await open(page, '?speed=1');
   await runPhases(page, 2);

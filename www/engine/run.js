@@ -121,10 +121,11 @@ export class Run {
   view() {
     const { wasm } = this.source;
     if (wasm && !this.cachedView)
-      [this.cachedView, this.cachedCommentary] = wasm.engine.narratedView(
-        this.showsLogs,
-        this.reading,
-      );
+      [this.cachedView, this.cachedCommentary] = wasm.engine.narratedView(this.showsLogs, {
+        ...this.reading,
+        // Another branch can have the same moment, but it has not been tested.
+        test: this.test?.isCurrent ? this.reading.test : null,
+      });
     this.cachedView ??= this.playback.view(this.showsLogs);
     return this.cachedView;
   }
