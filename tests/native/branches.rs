@@ -294,3 +294,16 @@ fn a_saved_session_goes_on_where_it_was() {
     assert_eq!(again.recording(), session.recording());
     assert!(Session::from_text(&saved[1..]).is_err());
 }
+
+#[test]
+fn a_step_forward_ends_although_every_node_is_down() {
+    let mut session = new_session();
+    advance_to(&mut session, SeekTarget::Time(500 * MS));
+    for node in (1..=5).map(NodeId) {
+        session.submit(Command::Crash { node }).expect("it is up");
+    }
+    let (far_ahead, mut slices) = (SeekTarget::Steps(u64::MAX), 0..100_000);
+    let stop = session.advance(far_ahead, StopConditions::default(), || slices.next().is_some());
+    assert_eq!(stop, Ok(StopReason::TargetReached));
+    assert!(session.run().simulation().time().as_nanos() < 120_000 * MS);
+}

@@ -30,6 +30,8 @@ pub struct RunLog {
     fired: u64,
     /// Timers fired that recorded an event.
     steps: u64,
+    /// The time of the last step or command.
+    pub(crate) last_active: Time,
     pub(super) starts: StepStarts,
     /// Whether its events come from real processes. Some of their causes are then unknown.
     pub(super) is_recorded: bool,
@@ -59,6 +61,7 @@ impl RunLog {
             checkpoints,
             fired: 0,
             steps: 0,
+            last_active: Time::ZERO,
             starts,
             is_recorded: false,
         }
@@ -88,6 +91,7 @@ impl RunLog {
         let first = self.trace.seq() + 1;
         let created_before = self.runtime.registered_timers();
         self.runtime.enter(Owner::WORLD, || apply(&command))?;
+        self.last_active = now;
         self.cues.push(cue);
         self.commands.push(TimedCommand { fired: self.fired, time_ns: now.as_nanos(), command });
         self.runtime.run_ready();
@@ -138,6 +142,7 @@ impl RunLog {
         }
         if has_events {
             self.steps += 1;
+            self.last_active = fired;
             observe();
         }
         if self.checkpoints.is_due(self.fired) {

@@ -7,6 +7,7 @@ mod divergence;
 mod tree;
 
 use std::collections::VecDeque;
+use std::time::Duration;
 
 use divergence::DivergenceCheck;
 use serde::{Deserialize, Serialize};
@@ -93,6 +94,10 @@ const TIMERS_PER_TIME_CHECK: u32 = 16;
 
 /// A phase can take longer than in the build that recorded it. The next one waits at most this long for its end.
 const PHASE_DELAY_MAX_NS: u64 = 5_000_000_000;
+
+/// A seek to a step or an event gives up after this long without any, unless a command is still to come. The timers of a
+/// cluster whose nodes are all down fire for ever, and record nothing.
+const SILENCE_MAX: Duration = Duration::from_secs(60);
 
 /// A script that waits longer than this for an event has probably named the wrong one. An election takes a few seconds.
 const USUAL_WAIT_S: u64 = 15;
@@ -389,7 +394,12 @@ impl<C: SimulatedCluster> Run<C> {
             if fired.is_multiple_of(TIMERS_PER_TIME_CHECK) && !has_time() {
                 return Ok(StopReason::Paused);
             }
-            let limit = limit.min(Time::from_nanos(target.latest_ns()));
+            let limit = match target {
+                SeekTarget::Steps(_) | SeekTarget::Event(_) if limit == Time::MAX => {
+                    self.simulation.log().last_active + SILENCE_MAX
+                }
+                _ => limit.min(Time::from_nanos(target.latest_ns())),
+            };
             let next = self.simulation.log().next_due();
             if next.is_none_or(|due| due > limit)
                 && (limit <= self.simulation.log().time() || limit.as_nanos() == u64::MAX)
