@@ -39,15 +39,10 @@ export function screenOf(page) {
  */
 export async function expectScreen(page, screen, way) {
   const comparable = async () => {
-    const { sceneSize, replicas, problem } = screen;
+    const { sceneSize, replicas } = screen;
     const shown = await screenOf(page);
-    return {
-      ...shown,
-      // A refusal is not saved, but opening the run must raise no other problem.
-      ...(shown.problem === '' && { problem }),
-      // A link has no list of branches. That leaves the scene more room, and its replicas say more.
-      ...(shown.sceneSize !== sceneSize && { sceneSize, replicas }),
-    };
+    // A link has no list of branches. That leaves the scene more room, and its replicas say more.
+    return shown.sceneSize === sceneSize ? shown : { ...shown, sceneSize, replicas };
   };
   await expect.poll(comparable, { message: way, intervals: [50] }).toEqual(screen);
 }
@@ -63,7 +58,7 @@ export async function share(page) {
   const download = page.waitForEvent('download');
   await page.locator('#save').click();
   const file = await readFile(await (await download).path());
-  const screen = await screenOf(page);
+  const screen = { ...(await screenOf(page)), problem: '' };
   await page.keyboard.press('Escape');
   return { link, file, screen };
 }

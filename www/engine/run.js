@@ -135,6 +135,8 @@ export class Run {
   }
 
   scriptWarning() {
+    // The reader of a lesson has not seen its script, and the headline says what is stuck.
+    if (this.commentary()?.lesson) return '';
     return this.source.wasm?.engine.scriptWarning() ?? '';
   }
 
