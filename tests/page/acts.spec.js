@@ -81,7 +81,7 @@ test('a node is frozen and resumed', async ({ page }) => {
   await runPhases(page, 1);
   await select(page, 'node:2');
   await expect(button(page, 'Resume')).toBeHidden();
-  await inject(page, 'Pause node');
+  await inject(page, 'Freeze');
   await expect(columnOf(page, 2)).toHaveText('n2 paused');
   await inject(page, 'Resume');
   await expect(columnOf(page, 2)).toHaveText('n2');

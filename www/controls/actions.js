@@ -124,7 +124,7 @@ const ACTIONS = {
     toggle(
       ({ node }) => node?.status === 'paused',
       [
-        'Pause node',
+        'Freeze',
         'Stop the node, but keep its memory',
         ({ node }) => ({ type: 'pause', node }),
         ({ node }) => node?.status === 'down' && `${node.name} is down`,
