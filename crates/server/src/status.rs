@@ -84,10 +84,7 @@ impl Health {
     /// Like [`read`](Self::read), but does not wait to see whether voters catch up.
     pub(crate) async fn read_once(addresses: &Addresses) -> Result<Self, Box<dyn Error>> {
         let ask = async |(process, address)| {
-            Some((
-                process,
-                timeout(ANSWER_WITHIN, inspect(address, &addresses.secret)).await.ok()?.ok()?,
-            ))
+            Some((process, timeout(ANSWER_WITHIN, inspect(address, &addresses.secret)).await.ok()?))
         };
         let status = admin::request(addresses, AdminRequest::Status);
         let listing = match timeout(ANSWER_WITHIN, status).await {
@@ -99,10 +96,15 @@ impl Health {
                 std::io::Error::from(std::io::ErrorKind::TimedOut).into(),
             )),
         };
-        let mut all = Inspections::new();
-        for (expected, (found, inspection)) in
-            join_all(addresses.all().map(ask)).await.into_iter().flatten()
-        {
+        let (mut all, mut refusals) = (Inspections::new(), Vec::new());
+        for (expected, answer) in join_all(addresses.all().map(ask)).await.into_iter().flatten() {
+            let (found, inspection) = match answer {
+                Ok(answer) => answer,
+                Err(reason) => {
+                    refusals.extend(reason.is_permanent().then(|| format!("{expected}: {reason}")));
+                    continue;
+                }
+            };
             all.insert(expected, inspection);
             if found != expected {
                 return Err(format!(
@@ -116,6 +118,7 @@ impl Health {
             Err(error) if all.is_empty() => return Err(error.into()),
             listing => Self::of(listing.ok(), all, addresses.node_count()),
         };
+        health.problems.append(&mut refusals);
         if has_placement {
             health.add_nodes(addresses).await;
         }

@@ -1,10 +1,13 @@
 //! Commands say what has happened, and fail if it is not what the user wanted.
 
 use std::fs::File;
+use std::io::{self, Write};
+use std::net::TcpListener;
 use std::process::ExitStatus;
 use std::time::Duration;
 
 use serde_json::{Value, json};
+use shardscope_core::id::NodeId;
 use shardscope_core::traffic::Endpoint::Placement;
 use shardscope_server::addresses::{Addresses, HostPort};
 use shardscope_server::node::NodeConfig;
@@ -16,6 +19,28 @@ use crate::cluster::{Cluster, PROGRAM, Running, Status, free_ports, node, run_cl
 fn json_status(cluster: &Cluster) -> (ExitStatus, Value) {
     let output = cluster.processes.command().args(["status", "--json"]).output().expect("it runs");
     (output.status, serde_json::from_slice(&output.stdout).expect("it prints JSON"))
+}
+
+/// Given a node that was forgotten in an upgrade.
+#[test]
+fn status_names_a_node_of_another_version() {
+    let mut cluster = Cluster::start();
+    cluster.wait_until_healthy();
+    cluster.processes.kill(node(5));
+    let address = cluster.processes.addresses().node(NodeId(5)).expect("it has five nodes");
+    let listener = TcpListener::bind(address.as_str()).expect("the node has ended");
+    std::thread::spawn(move || {
+        for mut stream in listener.incoming().flatten() {
+            drop(stream.write_all(&crate::greeting_of_version_3()));
+            drop(io::copy(&mut stream, &mut io::sink()));
+        }
+    });
+    let (exit, status) = json_status(&cluster);
+    let problems = status["problems"].to_string();
+    assert!(
+        !exit.success() && problems.contains("n5: the other process uses version 3"),
+        "{status}"
+    );
 }
 
 #[test]
