@@ -154,6 +154,13 @@ for (const way of ['Run it now', 'Run it from the start']) {
       await openClassroom(page);
       await button(page, 'Crash n5').click();
       await button(page, 'Play').waitFor();
+      // Several timers fire at each tick, and a step stops between them.
+      const timeNs = async () => Number((await screenOf(page)).timeNs);
+      do {
+        const steps = (await page.locator('#steps').textContent()) ?? '';
+        await button(page, 'Step forward').click();
+        await expect(page.locator('#steps')).not.toHaveText(steps);
+      } while ((await timeNs()) % 100e6 !== 0);
       await openTab(page, 'Script');
       await editorOf(page).fill('write 3 7\nafter 50 ms crash n1\nafter 8 s say "Nobody leads"');
       await button(page, way).click();

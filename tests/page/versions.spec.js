@@ -13,10 +13,11 @@ const ENGINE = 'e870c11a';
 const LINK = readFileSync(new URL('link-of-e870c11a.txt', import.meta.url), 'utf8').trim();
 const DIGEST = '4789f05ec3724507';
 
-const folder = mkdtempSync(join(tmpdir(), 'shardscope-version-'));
+let folder = '';
 const archive = fileURLToPath(new URL(`../../web/versions/${ENGINE}.tar.gz`, import.meta.url));
 
 test.beforeAll(() => {
+  folder = mkdtempSync(join(tmpdir(), 'shardscope-version-'));
   execFileSync('tar', ['--extract', '--gzip', '--file', archive, '--directory', folder]);
 });
 test.afterAll(() => rmSync(folder, { recursive: true }));

@@ -167,7 +167,10 @@ export class EngineHost {
   async runScript(text, fromStart) {
     if (fromStart) this.#begin(() => this.#source.playback.restart(text));
     else {
-      await this.#now.run.catchUp();
+      const { run } = this.#now;
+      await run.catchUp();
+      // A script's link can start it only after all timers of an instant, so it starts there now too.
+      run.advance({ to: 'time', at: run.position.timeNs }, NO_STOPS, Number.POSITIVE_INFINITY);
       this.#simulator.runScript(text);
     }
     const { run, reporter } = this.#now;
