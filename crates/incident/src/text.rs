@@ -27,10 +27,7 @@ pub(crate) fn date(since_1970_ns: u64) -> String {
 /// `n1, n2 and n3`.
 pub(crate) fn list(items: &[impl Display]) -> String {
     let items: Vec<String> = items.iter().map(ToString::to_string).collect();
-    match items.split_last() {
-        Some((last, others)) if !others.is_empty() => format!("{} and {last}", others.join(", ")),
-        _ => items.concat(),
-    }
+    shardscope_engine::words::list(&items, "and")
 }
 
 /// Capitalizes the first letter. The text must not begin with the name of a node.
