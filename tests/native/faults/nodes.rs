@@ -4,7 +4,7 @@
 use std::time::Duration;
 
 use shardscope_sim::view::RoleView;
-use shardscope_sim::{Command, Condition, EventKind, NodeId};
+use shardscope_sim::{Command, Condition, EventKind, NodeId, Options};
 
 use super::{clock, one_shard_of_writes, two_shards};
 use crate::world::{A, B, N1, N2, N3, N4};
@@ -155,4 +155,21 @@ fn a_followers_wrong_clock_does_not_depose_the_leader() {
         world.advance_ms(30_000);
         world.assert_all_succeed();
     }
+}
+
+/// Three of the five voters are running, but only one of the three old ones.
+#[test]
+fn a_joint_configuration_has_no_majority_without_its_old_voters() {
+    let mut run = crate::run::run(&Options::seeded(7), "phase 1; load off; wait 100 ms");
+    let voters = (1..=5).map(NodeId).collect();
+    run.submit(Command::Move { shard: A, voters, learners: Vec::new() }).expect("valid");
+    let is_joint = (0..10_000).any(|_| {
+        run.step();
+        run.view().shards[0].is_joint
+    });
+    assert!(is_joint, "the move passes through a joint configuration");
+    run.submit(Command::Crash { node: N1 }).expect("it is up");
+    assert!(run.scene_details().without_majority.is_empty());
+    run.submit(Command::Crash { node: N2 }).expect("it is up");
+    assert_eq!(run.scene_details().without_majority, [1]);
 }
