@@ -1,4 +1,4 @@
-//! A session as text: whatever a reader has done, the text opens at the same moment, with the same sentences.
+//! A saved session opens at the same moment and with the same sentences, after any sequence of a reader's actions.
 
 use shardscope_core::runtime::Runtime;
 use shardscope_sim::{

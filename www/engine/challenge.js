@@ -1,7 +1,7 @@
 // A test of the reader's cluster against its challenge. Used by host.js.
 //
-// The test never changes the reader's branch. Each check runs in a copy of the engine's memory. To show a crash that the
-// cluster has not survived, the test repeats it on a branch of its own, which is never saved and takes no commands.
+// The test never changes the reader's branch. Each check runs in a copy of the engine's memory. If the cluster does not
+// survive a crash, the test shows that crash on a temporary branch, which is never saved and accepts no commands.
 
 import { yieldToMessages } from './messages.js';
 

@@ -194,7 +194,7 @@ export class EngineHost {
       });
       await run.seek(run.playback.head(null));
       const { divergedNs, steps } = run.position;
-      // In another build, the run can have fewer steps. A quiet cluster would need hours for the rest.
+      // In another build, the run can have fewer steps. The link then opens at the end of its recording.
       if (opening.at?.to === 'steps' && opening.at.at > steps) opening = { ...opening, at: null };
       return { report: await this.#goTo(opening), reader: opening.reader, divergedNs };
     } catch (error) {

@@ -47,7 +47,7 @@ impl Source<'_> {
             let committed = self.lesson.and_then(|past| past.committed.get(&shard));
             self.replicas(shard).map(|it| &it.committed).chain(committed).all(|it| *it < index)
                 && self.replicas(shard).any(|it| it.term > term)
-                // A candidate that nobody hears does not stop the leader.
+                // An isolated candidate has a higher term, but the leader can still commit.
                 && leaders().map(|it| it.term).max() != Some(term)
         });
         let is_replaced = entry.is_some_and(|entry| {

@@ -3,8 +3,8 @@
 //! It reads the nodes and numbers from the words, and compares them with the events and the view. A topic without a rule
 //! counts as false. The quorums on the stage must agree with what it says about a majority.
 //!
-//! A headline stays while the run goes on. So its band, its figures and the leaders that it names are checked whenever
-//! playback stops.
+//! A headline remains on screen while the run continues, so the checker also compares its band, its figures and its
+//! leaders each time that playback stops.
 
 use std::collections::BTreeSet;
 use std::time::Duration;

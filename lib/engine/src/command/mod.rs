@@ -151,7 +151,7 @@ pub enum Command {
     /// Hold the election timers of all nodes: no replica campaigns because of a timeout. [`Elect`](Self::Elect) still
     /// works.
     HoldTimers,
-    /// Let the election timers run again. Those that have run out meanwhile fire at once.
+    /// Let the election timers run again. A timer that expired while it was held fires at once.
     ReleaseTimers,
     /// Stop a replica from applying entries. It still appends them. A crash of its node ends this.
     HoldApply {

@@ -7,8 +7,8 @@
 //! because an option that protects against a fault would otherwise hide that the fault is needed.
 //!
 //! The search is about one failure, its [`Subject`]. All replays leave out the faults that came after it. They ignore
-//! outages of other keys, those that end before the last command that can have caused it, and those that begin with a
-//! later command. A command that was given during an outage can prolong it, but is never its cause.
+//! an outage if it affects other keys, ends before the failure's last possible cause, or begins with a later command.
+//! A command that was given during an outage can prolong it, but is never its cause.
 //!
 //! The search only holds data, as a [`DecisionSearch`](super::DecisionSearch) does: the caller runs the replays.
 

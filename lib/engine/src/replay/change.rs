@@ -44,7 +44,7 @@ impl<O: RunOptions> ReplayPlan<O> {
     /// * `drain`: each leader hands over its shards one second before it is stopped.
     /// * `catch_up`: after a crash or a move, no node is stopped until all replicas have caught up.
     /// * `since 5000000000`: outages that end before this time of the run, in nanoseconds, do not count.
-    /// * `until 5000000000`: nor do those that begin after this time.
+    /// * `until 5000000000`: outages that begin after this time do not count.
     /// * `same_keys`: only outages on the keys of the run's worst outage count.
     /// * `without 3 5` leaves out commands of the run: see [`removals`](Self::removals).
     ///

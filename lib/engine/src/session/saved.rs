@@ -1,7 +1,7 @@
 //! A session as text: what the page keeps across a reload, and hands out as a link or a file.
 //!
-//! The text is the [`Recording`] of the current branch with one more field, `session`. So whatever reads a recording
-//! also reads this text, and a plain recording opens as a session whose commands were all given by hand.
+//! The text is the [`Recording`] of the current branch with one more field, `session`. Every reader of recordings
+//! therefore accepts this text. A plain recording opens as a session whose commands were all given by hand.
 
 use serde::{Deserialize, Serialize};
 
