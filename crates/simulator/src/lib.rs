@@ -162,7 +162,8 @@
 //! * writes with `O_SYNC`, `O_DSYNC` or the corresponding `RWF_` flags, for the pages that they write
 //!
 //! No other call counts, not even `sync`. In particular, `sync_file_range`, which sled 0.34 uses, does not make data
-//! durable. Direct system calls (`rustix`, io_uring) are not seen, so a power loss discards what they appended.
+//! durable. Direct system calls (`rustix`, io_uring) are not seen, so a power loss discards what they appended. A store that
+//! flushes in that way needs `.world("power_loss=never")`.
 //!
 //! ## Differences from a real file system
 //!
@@ -221,8 +222,8 @@
 //!
 //! These are not simulated:
 //!
-//! * **Pipes and other processes.** Sockets are real too, unless the test [simulates them](#sockets). If a run opens a
-//!   real one, the test prints a warning.
+//! * **Pipes and other processes.** Neither are sockets, unless the test [asks for that](#sockets). A run that tries to
+//!   open a real IP socket fails, unless its [world](Simulation::world) has `real_sockets=on`.
 //! * **Threads that were started before the run.** If other tests start a global thread pool that your stores use, give
 //!   the simulation its own file in `tests/`.
 //! * **Memory addresses.** Threads that compete for `parking_lot` locks, as sled's do, can run in a different order

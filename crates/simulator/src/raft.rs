@@ -251,7 +251,11 @@ impl fmt::Display for Request {
 }
 
 /// The application's answer to a request.
-pub(crate) type Answer = Box<dyn Any>;
+pub(crate) type Answer = Box<dyn AnyAnswer>;
+
+pub(crate) trait AnyAnswer: Any + fmt::Debug {}
+
+impl<T: Any + fmt::Debug> AnyAnswer for T {}
 
 impl Status {
     /// The leader that this node follows. Early 0.9 versions do not name a leader that has become a learner, although

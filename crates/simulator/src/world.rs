@@ -38,6 +38,8 @@ pub(crate) enum Setting {
     SegmentBytes,
     BufferBytes,
     WorkerThreads,
+    PowerLoss,
+    RealSockets,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -54,7 +56,7 @@ pub(crate) enum Value {
 type Row = (Setting, &'static str, Option<RangeInclusive<u64>>, &'static [Value]);
 
 /// The upper limits keep a mistyped number from making a run endless.
-const SETTINGS: [Row; 18] = {
+const SETTINGS: [Row; 20] = {
     use StoreCall::*;
     use Value::{Call, Never, On, Own};
     const CALLS: [Value; 8] = [
@@ -86,6 +88,8 @@ const SETTINGS: [Row; 18] = {
         (Setting::SegmentBytes, "segment_bytes", Some(1..=SEGMENT_BYTES as u64), &[]),
         (Setting::BufferBytes, "buffer_bytes", Some(1..=BUFFER_BYTES as u64), &[]),
         (Setting::WorkerThreads, "worker_threads", Some(1..=16), &[]),
+        (Setting::PowerLoss, "power_loss", None, &[On, Never]),
+        (Setting::RealSockets, "real_sockets", None, &[On]),
     ]
 };
 
@@ -105,6 +109,10 @@ impl World {
             Value::Number(number) => Some(number),
             _ => None,
         }
+    }
+
+    pub(crate) fn is_on(&self, setting: Setting) -> bool {
+        self.get(setting) == Some(Value::On)
     }
 
     /// The number of clients that write while there are faults.

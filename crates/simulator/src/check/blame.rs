@@ -58,8 +58,8 @@ impl Blame {
         }
     }
 
-    pub(super) fn is_openraft(self) -> bool {
-        matches!(self, Self::KnownDefect(_) | Self::NewDefect)
+    pub(super) fn is_known_defect(self) -> bool {
+        matches!(self, Self::KnownDefect(_))
     }
 
     /// The problem's text, and what follows for the user.

@@ -9,6 +9,7 @@ use crate::application::{Setup, TestOption};
 use crate::cluster::{Remark, SocketsTested};
 use crate::observer::Comparisons;
 use crate::situation::Situation;
+use crate::system::PowerLoss;
 
 /// A situation is rare until runs have reached it this often. A bug often needs the fault at one step of a call.
 const RARE_BELOW: u64 = 5;
@@ -26,7 +27,8 @@ pub(super) struct Tested {
     pub(super) has_changed_state: bool,
     pub(super) answers: Comparisons,
     pub(super) sockets: Option<SocketsTested>,
-    pub(super) has_real_sockets: bool,
+    /// Whether its world has made crashes discard what was not flushed.
+    pub(super) has_power_loss: bool,
 }
 
 /// What several runs have tested.
@@ -37,6 +39,7 @@ pub(super) struct Coverage {
     /// `None` before the first run.
     has_files: Option<bool>,
     has_changed_state: bool,
+    has_power_loss: bool,
     /// By seed.
     answers: BTreeMap<u64, Comparisons>,
     /// By seed.
@@ -51,6 +54,7 @@ impl Coverage {
         self.entries += tested.entries;
         self.has_files = self.has_files.max(Some(tested.has_files));
         self.has_changed_state |= tested.has_changed_state;
+        self.has_power_loss |= tested.has_power_loss;
         self.answers.insert(seed, tested.answers);
         self.sockets.extend(tested.sockets.map(|sockets| (seed, sockets)));
     }
@@ -98,7 +102,13 @@ impl Coverage {
         let restarts =
             self.situations.iter().filter(|(one, _)| matches!(one, Situation::Restart(_)));
         let restarts = count_of(restarts.map(|(_, count)| count).sum(), "restart");
-        let kind = if setup.power_loss.is_some() { "power losses" } else { "crashes" };
+        let kind = match setup.power_loss {
+            Some(_) => "power losses",
+            None if self.has_power_loss && self.has_files == Some(true) => {
+                "crashes and power losses"
+            }
+            None => "crashes",
+        };
         let mut checks = vec![
             format!("Raft's guarantees over {} entries", self.entries),
             format!("your stores in {restarts} after {kind}"),
@@ -166,10 +176,11 @@ impl Coverage {
     fn gaps(&self, setup: &Setup) -> impl Iterator<Item = &'static str> {
         let (has_files, compares) =
             (self.has_files == Some(true), setup.has(TestOption::SameState));
-        let power_loss = setup.power_loss.filter(|_| has_files);
+        let power_loss =
+            setup.power_loss.or(self.has_power_loss.then(PowerLoss::default)).filter(|_| has_files);
         let sizes = self.largest_call_bytes().zip(setup.bounds.state_bytes);
         let gaps = [
-            (!compares, "Your data were not compared: add `.same_state`."),
+            (!compares, "Your data were not compared, only responses: add `.same_state`."),
             (
                 compares && !self.has_changed_state,
                 "Your data were not compared: the value of `.same_state` never changed.",
@@ -181,7 +192,7 @@ impl Coverage {
             (!has_files, "Flushes and file errors were not tested: your stores keep no files."),
             (
                 has_files && power_loss.is_none(),
-                "Flushes were not tested by this check: run another one with `.power_loss()`.",
+                "Flushes were not tested: no seed with power losses ran to its end.",
             ),
             (
                 power_loss.is_some_and(|loss| !loss.strict_directories),

@@ -10,7 +10,13 @@ struct Defect {
     description: &'static str,
 }
 
-const DEFECTS: [Defect; 3] = [
+const DEFECTS: [Defect; 4] = [
+    Defect {
+        versions: &["0.9"],
+        is_it: has_sent_newer_snapshot,
+        description: "in a debug build, a leader panics if the snapshot that it sends is newer than the one that it had chosen \
+                  (openraft#1729)",
+    },
     Defect {
         versions: &["0.9"],
         is_it: |problem| has_stopped_with(problem, "replication channel closed"),
@@ -28,6 +34,16 @@ const DEFECTS: [Defect; 3] = [
         description: "a voter stops campaigning before its removal is committed (openraft#2091)",
     },
 ];
+
+/// The assertion prints the last log id of the snapshot that was sent, and then of the chosen one. An older snapshot would be
+/// the store's fault.
+fn has_sent_newer_snapshot(problem: &Problem) -> bool {
+    let number = |text: &str| text.split(' ').next()?.parse::<u64>().ok();
+    let indexes: Vec<_> = problem.text.split(" index: ").skip(1).filter_map(number).collect();
+    has_stopped_with(problem, "left == right")
+        && problem.text.replace('\\', "/").contains("progress/inflight/mod.rs")
+        && matches!(indexes[..], [sent, chosen] if sent > chosen)
+}
 
 /// Whether OpenRaft has panicked or failed with these words.
 fn has_stopped_with(problem: &Problem, words: &str) -> bool {

@@ -7,6 +7,7 @@ mod cuts;
 mod defects;
 mod parallel;
 mod report;
+mod responses;
 mod seeds;
 mod shorten;
 mod tally;
@@ -50,7 +51,6 @@ pub(crate) struct Test {
     application: Arc<dyn Application>,
     setup: Setup,
     name: TestName,
-    real_sockets_warning: Once,
     workers_notice: Once,
 }
 
@@ -98,13 +98,7 @@ impl Test {
     #[track_caller]
     pub(crate) fn new(application: Arc<dyn Application>) -> Self {
         let (setup, name) = (application.setup(), TestName::current(Location::caller()));
-        Self {
-            application,
-            setup,
-            name,
-            real_sockets_warning: Once::new(),
-            workers_notice: Once::new(),
-        }
+        Self { application, setup, name, workers_notice: Once::new() }
     }
 
     fn trial_of(&self, seed: u64) -> Trial {
@@ -139,7 +133,6 @@ impl Test {
         {
             print!("{output}");
         }
-        self.warn_of_real_sockets(tested.has_real_sockets);
         if let (None, Some(refusal)) = (&problem, refusal) {
             panic!("{refusal}");
         }
@@ -152,18 +145,9 @@ impl Test {
         Examined { trial: trial.clone(), finding: problem.map(blamed), events, tested }
     }
 
-    fn warn_of_real_sockets(&self, has_real_sockets: bool) {
-        if has_real_sockets {
-            self.real_sockets_warning.call_once(|| self.name.say(
-                "warning: a run has opened a real socket, which can reach your network and gets no faults. To simulate it, use \
-                 `.sockets` or `Simulation::whole_nodes`.",
-            ));
-        }
-    }
-
-    /// Whether this fails the test. Otherwise it is only mentioned.
+    /// Whether this fails a check. Otherwise it is only mentioned, and the other seeds decide.
     fn counts(&self, finding: &Finding) -> bool {
-        !finding.blame.is_openraft() || self.setup.fails_on_openraft_defects
+        !finding.blame.is_known_defect() || self.setup.fails_on_openraft_defects
     }
 
     fn failure(&self, Finding { trial, problem, blame }: &Finding) -> Failure {
@@ -185,10 +169,9 @@ impl Test {
     /// Runs one trial. `page` names the file with the page of a failure.
     pub(crate) fn repeat(&self, trial: &Trial, page: &str) -> Result<(), Failure> {
         let Examined { finding, tested, .. } = self.examine(trial, Detail::None);
-        match finding {
-            Some(finding) if self.counts(&finding) => return Err(self.filmed(finding, page)),
-            other => other.inspect(|finding| self.mention(finding)),
-        };
+        if let Some(finding) = finding {
+            return Err(self.filmed(finding, page));
+        }
         let mut coverage = Coverage::default();
         coverage.add(trial.seed, tested);
         coverage.missed_answers().inspect(|missed| self.name.say(missed));
@@ -267,7 +250,7 @@ impl Test {
             catches_panics: false,
         };
         let (thread, result) = (Rc::new(RunThread::start(seed, true)), Rc::new(RefCell::new(None)));
-        let (found, has_real_sockets) = thread.call(|| {
+        let found = thread.call(|| {
             let (mut run, ()) = Run::start(&thread, start, |group| {
                 let (steps, result) = (steps(group.clone()), Rc::clone(&result));
                 group
@@ -281,10 +264,8 @@ impl Test {
                     .report(Rule::Timeout, "the test did not end within an hour of virtual time");
             }
             let found = run.group.observer().check();
-            let found = found.map(|found| (found, run.take_film(), run.record.backtrace.take()));
-            (found, run.group.processes().has_real_sockets())
+            found.map(|found| (found, run.take_film(), run.record.backtrace.take()))
         });
-        self.warn_of_real_sockets(has_real_sockets);
         let Some((problem, film, backtrace)) = found else {
             return Ok(result.take().expect("the test has ended"));
         };

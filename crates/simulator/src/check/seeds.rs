@@ -8,6 +8,7 @@ use super::tally::{Defect, Tally, count_of};
 use super::test_name::begin_check;
 use super::trial::Detail;
 use super::{Examined, Test};
+use crate::application::TestOption;
 use crate::rule::Rule;
 use crate::situation::Situation;
 
@@ -91,9 +92,12 @@ impl Test {
         let (passed, early) = (tally.passed, tally.blamed_on_openraft);
         assert!(
             early <= (tally.ended() - early).max(1),
-            "{early} of {} seeds ended early because of OpenRaft or its configuration, so this check says little about the application",
+            "{early} of {} seeds ended early because of known defects of OpenRaft, so this check says little about the application",
             tally.ended()
         );
+        if alone.is_none() && passed > 0 && !self.setup.has(TestOption::SameState) {
+            self.compare_responses();
+        }
         if let Some(missed) = tally.coverage.missed_answers() {
             assert!(
                 tally.coverage.has_compared_answers(),
@@ -246,7 +250,7 @@ impl Check<'_> {
             text += &format!(" The check added {added} of them, to aim at rare situations.");
         }
         if let early @ 1.. = tally.blamed_on_openraft {
-            text += &format!(" {early} ended early because of OpenRaft or its configuration.");
+            text += &format!(" {early} ended early because of known defects of OpenRaft.");
         }
         text
     }

@@ -15,11 +15,12 @@ use crate::cluster::Load;
 use crate::folder;
 use crate::plan::Plan;
 use crate::problem::Problem;
-use crate::record::Record;
+use crate::record::{Record, Response};
 use crate::rule::{Call, Rule};
 use crate::run::options::Options;
 use crate::run::{Run, Start};
 use crate::system::{AbortReason, Aborted, Isolated, RunThread, STEP_MAX, isolated};
+use crate::world::Setting;
 
 /// How long a script waits for an event.
 const WAIT_MAX: Duration = Duration::from_secs(60);
@@ -42,8 +43,16 @@ pub(super) enum Detail {
     /// Nothing either, and the run is cut short at this time.
     Until(Time),
     Events,
+    /// The responses to clients. The salt changes the application's random numbers, but not its requests.
+    Responses(u64),
     /// A film, which shows every step shortly before this time. The problem then quotes entries and states.
     Film(Time),
+}
+
+impl Detail {
+    fn salt(self) -> u64 {
+        if let Self::Responses(salt) = self { salt } else { 0 }
+    }
 }
 
 /// The result of a run.
@@ -53,6 +62,7 @@ pub(super) struct Outcome {
     /// Why a command of the script was refused.
     pub(super) refusal: Option<String>,
     pub(super) events: Vec<String>,
+    pub(super) responses: Vec<Response>,
     pub(super) film: String,
     pub(super) backtrace: Option<String>,
     pub(super) tested: Tested,
@@ -68,7 +78,7 @@ impl Trial {
 
     pub(super) fn run(&self, application: &Arc<dyn Application>, detail: Detail) -> Outcome {
         let run = |report: &mut dyn FnMut(Outcome)| {
-            let thread = Rc::new(RunThread::start(self.seed, true));
+            let thread = Rc::new(RunThread::start(self.seed ^ detail.salt(), true));
             thread.call(|| {
                 let (outcome, _run) = self.run_on(&thread, Arc::clone(application), detail);
                 report(outcome);
@@ -92,6 +102,7 @@ impl Trial {
             // A script waits for events.
             (_, Some(_)) => Record::with_reader(),
             (Detail::Events, _) => Record::with_events(),
+            (Detail::Responses(salt), _) => Record::with_responses(salt),
             (Detail::None | Detail::Until(_), _) => Record::default(),
         };
         let options = Options::new(self.seed, Some(self.plan.clone()));
@@ -122,10 +133,11 @@ impl Trial {
             has_changed_state: group.observer().states.has_changed(),
             answers: group.observer().comparisons(),
             sockets: group.sockets_tested(problem.is_none()),
-            has_real_sockets: group.processes().has_real_sockets(),
+            has_power_loss: self.plan.world.is_on(Setting::PowerLoss),
         };
         let (backtrace, output) = (run.record.backtrace.take(), String::new());
-        (Outcome { problem, refusal, events, film, backtrace, tested, output }, run)
+        let responses = run.record.responses.take().unwrap_or_default();
+        (Outcome { problem, refusal, events, responses, film, backtrace, tested, output }, run)
     }
 }
 

@@ -30,6 +30,7 @@ use crate::raft::{Request, Status};
 use crate::record::Record;
 use crate::situation::Situation;
 use crate::stores::{CallFaults, NodeStores};
+use crate::system::PowerLoss;
 use crate::system::{Environment, Host, Processes, catch_panic, with_real_names};
 use crate::tcp::{self, Addresses};
 use crate::world::{Setting, World};
@@ -123,8 +124,10 @@ impl Group {
             Rc::clone(&dispatcher),
         );
         let call_faults = Rc::new(CallFaults::new(&world));
+        let power_loss =
+            setup.power_loss.or(world.is_on(Setting::PowerLoss).then(PowerLoss::default));
         let node = |node: u16| {
-            let host = Host::new(setup.power_loss, runtime.rng("power loss", &[node.into()]));
+            let host = Host::new(power_loss, runtime.rng("power loss", &[node.into()]));
             host.takes_backtraces.store(observer.record.has_reader, Relaxed);
             let make_disk = || host.files.make_disk(|| instance.make_disk(node));
             runtime.enter(Owner::WORLD, || with_real_names(setup.uses_tokio, make_disk));
@@ -153,7 +156,13 @@ impl Group {
             nodes: (1..=setup.node_count()).map(node).collect(),
             processes: Processes::new(
                 &runtime,
-                Environment { date: setup.date, tcp, worker_threads },
+                Environment {
+                    date: setup.date,
+                    tcp,
+                    worker_threads,
+                    allows_real_sockets: world.is_on(Setting::RealSockets),
+                    salt: observer.record.salt,
+                },
             ),
             setup,
             world,

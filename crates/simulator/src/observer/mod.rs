@@ -15,11 +15,12 @@ use shardscope_runtime::event::Event;
 use shardscope_runtime::id::NodeId;
 use shardscope_runtime::probe::{Probe, Timed};
 use shardscope_runtime::runtime::Runtime;
-use shardscope_runtime::trace::Trace;
+use shardscope_runtime::trace::{Trace, digest_of};
 
+use crate::debug_digest::debug_digest;
 use crate::problem::Problem;
-use crate::raft::{Entry, LogId, Request, entry_text};
-use crate::record::Record;
+use crate::raft::{AnyAnswer, Entry, LogId, Request, entry_text};
+use crate::record::{Record, Response};
 use crate::rule::{DefectId, Rule};
 use crate::system::Limit;
 
@@ -50,6 +51,8 @@ pub(crate) struct Observer {
     pub(crate) has_crash: Cell<bool>,
     /// The entries that some node has begun to apply, by index.
     applied: RefCell<BTreeMap<u64, LogId>>,
+    /// The digest of the log up to each of them.
+    logs: RefCell<BTreeMap<u64, u64>>,
     /// Those of them that contain a membership.
     memberships: RefCell<Vec<Entry>>,
     /// The first entry of each node that has one, which `Raft::initialize` has written.
@@ -79,6 +82,7 @@ impl Observer {
             checked_until: Cell::default(),
             has_crash: Cell::default(),
             applied: RefCell::default(),
+            logs: RefCell::default(),
             memberships: RefCell::default(),
             first_entries: RefCell::default(),
             model: RefCell::new(model),
@@ -173,6 +177,9 @@ impl Observer {
     pub(crate) fn begin_apply(&self, entry: &Entry, request: impl FnOnce() -> Option<Request>) {
         if let btree_map::Entry::Vacant(first) = self.applied.borrow_mut().entry(entry.id.index) {
             first.insert(entry.id);
+            let mut logs = self.logs.borrow_mut();
+            let log = digest_of(&(logs.values().next_back(), entry.id.to_string(), entry.digest));
+            logs.insert(entry.id.index, log);
             self.memberships.borrow_mut().extend(entry.members.as_ref().map(|_| entry.clone()));
             if let Some(model) = &mut *self.model.borrow_mut()
                 && let Some(request) = request()
@@ -236,8 +243,17 @@ impl Observer {
     }
 
     /// A client got the answer to this entry. When it sent the request, `last_answered` had been answered.
-    pub(crate) fn answered(&self, last_answered: u64, id: LogId, answer: &dyn Any) {
+    pub(crate) fn answered(&self, last_answered: u64, id: LogId, answer: &dyn AnyAnswer) {
         let index = id.index;
+        if let Some(responses) = &mut *self.record.responses.borrow_mut() {
+            let log = self.logs.borrow().get(&index).copied().unwrap_or_default();
+            responses.push(Response {
+                index,
+                log,
+                digest: debug_digest(&answer),
+                text: format!("{answer:?}"),
+            });
+        }
         self.answered.set(self.answered.get().max(index));
         let applied = self.applied_at(index);
         if applied != Some(id) {

@@ -15,7 +15,7 @@ use shardscope_runtime::runtime::{Rng, Runtime, WakeOrder};
 
 use crate::fault::{FAULT_MAX_MS, Fault, StoreCall, TimedFault};
 use crate::situation::Situation;
-use crate::world::World;
+use crate::world::{Setting, Value, World};
 use episodes::Episodes;
 
 /// How long a fault lasts that begins after the time at which its world ends all faults.
@@ -24,6 +24,9 @@ const LATE_FAULT_MS: u64 = 2_000;
 const ELECTION_TIMEOUT_MS: u64 = 300;
 /// With this, stretched times stay within the limits of their settings.
 const STRETCH_MAX: u64 = 100;
+
+/// One in this many seeds has power losses, beginning with the first. It must not divide the number of situations.
+const POWER_LOSS_EVERY: u64 = 3;
 
 /// Most seeds also aim at one of these. They are seldom reached by chance, and their bugs need a crash at one step.
 const SECOND_AIMS: [Option<Situation>; 8] = {
@@ -84,6 +87,7 @@ impl Plan {
         if bounds.has_sockets && !is_large {
             worlds::draw_sockets(&mut runtime.rng("resets", &[]), &mut world);
         }
+        world.set(Setting::PowerLoss, (seed % POWER_LOSS_EVERY == 1).then_some(Value::On));
         let world = worlds::stretched(world, stretch).with(&bounds.world);
         let (end_ms, mut rng) = (world.end_ms(), runtime.rng("faults", &[]));
         if is_large {
@@ -149,7 +153,6 @@ fn pick<T: Copy>(rng: &mut Rng, choices: &[T]) -> T {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::world::{Setting, Value};
 
     fn bounds(election_timeout_ms: u64, world: &str) -> Bounds {
         Bounds {

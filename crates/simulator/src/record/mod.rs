@@ -5,6 +5,7 @@ pub(crate) mod operations;
 use std::cell::{Cell, RefCell};
 use std::time::Duration;
 
+use serde::{Deserialize, Serialize};
 use shardscope_engine::cluster::Film;
 use shardscope_runtime::checker::Violation;
 use shardscope_runtime::event::{Event, EventKind};
@@ -35,8 +36,23 @@ pub(crate) struct Record {
     pub(crate) operations: RefCell<Operations>,
     /// All events, if they are to be compared with those of another run.
     pub(crate) events: RefCell<Option<Vec<Event>>>,
+    /// All responses to the simulator's clients, for the same purpose.
+    pub(crate) responses: RefCell<Option<Vec<Response>>>,
+    /// Changes the random numbers that the nodes get from the system.
+    pub(crate) salt: u64,
     /// The page's view at each moment, if the page needs to show the past.
     pub(crate) film: Option<RefCell<Film>>,
+}
+
+/// The response to an entry.
+#[derive(Serialize, Deserialize)]
+pub(crate) struct Response {
+    pub(crate) index: u64,
+    /// The digest of the log up to that entry.
+    pub(crate) log: u64,
+    /// The digest of the response, which ignores the order of maps.
+    pub(crate) digest: u64,
+    pub(crate) text: String,
 }
 
 impl Record {
@@ -48,6 +64,11 @@ impl Record {
     /// A record with all events.
     pub(crate) fn with_events() -> Self {
         Self { events: RefCell::new(Some(Vec::new())), ..Self::default() }
+    }
+
+    /// A record with all responses.
+    pub(crate) fn with_responses(salt: u64) -> Self {
+        Self { responses: RefCell::new(Some(Vec::new())), salt, ..Self::default() }
     }
 
     /// A record with a film, which shows every step shortly before a failure at this time.

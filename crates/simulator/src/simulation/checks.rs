@@ -19,7 +19,8 @@ impl<C: SimulatedTypes, D: 'static, L: RaftLogStorage<C>, S: RaftStateMachine<C>
     /// `BTreeMap` or a sorted list, not a `HashMap`.
     ///
     /// This finds state that depends on the clock or on the order of a map, and entries that are applied twice after a
-    /// crash.
+    /// crash. Without this option, [`check`](Self::check) can only compare responses: it sends the same requests to two
+    /// clusters with different clocks and random numbers.
     ///
     /// States are compared after each call of `apply`, so the cause can be a few entries before the one in the report.
     /// They are not compared while a restarted node catches up to where it was, because it may legitimately hold parts
@@ -85,18 +86,11 @@ impl<C: SimulatedTypes, D: 'static, L: RaftLogStorage<C>, S: RaftStateMachine<C>
         Self { request_in: Some(Arc::new(read)), ..self }
     }
 
-    /// Makes a defect of OpenRaft itself fail the test.
+    /// Makes a known defect of OpenRaft fail [`check`](Self::check).
     ///
-    /// If OpenRaft panics, a guarantee of Raft is violated, or the cluster does not recover, the cause need not be in
-    /// your stores. The simulator compares such a failure with the known defects of your version, and runs the same
-    /// faults with its own reference stores. It blames OpenRaft if the defect is known, or if the reference stores fail
-    /// in the same way but pass without faults. In the second case, your configuration can be the cause too.
-    ///
-    /// By default, the test reports such a run and continues with the next seed. It fails only if more than one seed
-    /// ends like that, and fewer seeds pass.
-    ///
-    /// The reference stores use tokio, OpenRaft's default leader ids and no files. So they repeat a run exactly only if
-    /// your stores never wait.
+    /// A few defects of older versions end a run even if the stores are correct. By default, a check reports such a seed
+    /// and continues with the next. It fails if no seed runs to its end, or if more than one ends early and fewer pass.
+    /// The other methods have only one run, so they always fail.
     #[must_use]
     pub fn fail_on_openraft_defects(self) -> Self {
         Self { fails_on_openraft_defects: true, ..self }

@@ -1,5 +1,6 @@
 //! The handle with which a test's own steps control the nodes of a run.
 
+use std::any::Any;
 use std::fmt;
 use std::rc::Rc;
 use std::time::Duration;
@@ -154,7 +155,7 @@ impl<C: SimulatedTypes, D: 'static, L: RaftLogStorage<C>, S: RaftStateMachine<C>
     pub async fn write(&self, request: C::D, timeout: Duration) -> Result<C::R, WriteError> {
         let answer = self.group.write(Names::<C>::request(request), timeout).await;
         let answer = answer.ok_or(WriteError::TimedOut(timeout))?;
-        Ok(*answer.downcast().expect("a run has one type of answer"))
+        Ok(*(answer as Box<dyn Any>).downcast().expect("a run has one type of answer"))
     }
 
     /// Returns [`Links`] for the application's own client, in a test with

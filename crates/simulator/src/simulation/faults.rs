@@ -69,6 +69,8 @@ impl<C: SimulatedTypes, D: 'static, L: RaftLogStorage<C>, S: RaftStateMachine<C>
     /// | `reset_permille` | With [sockets](crate#sockets), how many segments of a thousand reset their connection until the faults end. | 0 |
     /// | `segment_bytes` | With sockets, the size of the first segment of each write. A read can return just that part. | 65536 |
     /// | `buffer_bytes` | With sockets, how much a write to a new connection accepts. The buffer grows whenever it was full. | 1048576 |
+    /// | `power_loss` | With `on`, as in every third seed of `check`, a crash discards what was not flushed to files. With `never`, no seed has that. | off |
+    /// | `real_sockets` | With `on`, a run without simulated sockets may open real ones, which can reach your network. | off |
     /// | `worker_threads` | Gives each node a [multi-threaded runtime](crate#worker-threads) with this many workers. No seed draws it. | 2 if a node needs one |
     ///
     /// # Panics
@@ -105,8 +107,8 @@ impl<C: SimulatedTypes, D: 'static, L: RaftLogStorage<C>, S: RaftStateMachine<C>
     /// [flushed](crate#what-counts-as-a-flush). A log store without files loses the entries that the simulated disk has
     /// not flushed.
     ///
-    /// Without this option, a crash leaves the files as `kill -9` does. Test both: only a plain crash finds a
-    /// half-rewritten file, and only a power loss finds a missing flush.
+    /// Without this option, a crash leaves the files as `kill -9` does, except in every third seed of
+    /// [`check`](Self::check). Only a plain crash finds a half-rewritten file, and only a power loss finds a missing flush.
     #[must_use]
     pub fn power_loss(self) -> Self {
         Self { power_loss: Some(self.power_loss.unwrap_or_default()), ..self }

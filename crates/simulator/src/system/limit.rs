@@ -17,6 +17,8 @@ pub(crate) enum Limit {
     HeldDatabase,
     /// A timer or a socket has outlived the runtime of a crashed process.
     EndedRuntime,
+    /// The test neither simulates sockets nor allows real ones.
+    RealSocket,
     Udp,
     /// Such as a Unix socket.
     OtherProtocol,
@@ -84,6 +86,10 @@ impl fmt::Display for Limit {
             Self::EndedRuntime => f.write_str(
                 "used a timer or a socket of a node that had crashed. A crash ends a node's runtime, but keeps global \
                  variables, such as a static client or connection pool. So create that value in the node's start",
+            ),
+            Self::RealSocket => f.write_str(
+                "tried to open a real socket, which could reach your network and would get no faults. To simulate it, use \
+                 `.sockets` or `Simulation::whole_nodes`. To allow it, add `.world(\"real_sockets=on\")`",
             ),
             Self::Udp => f.write_str("opened a UDP socket, but only TCP is simulated, and not UDP or QUIC"),
             Self::OtherProtocol => f.write_str(

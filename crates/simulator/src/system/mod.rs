@@ -69,11 +69,15 @@ pub(crate) struct Environment {
     pub(crate) tcp: Option<Rc<Tcp>>,
     /// `None` if each node has a single-threaded runtime.
     pub(crate) worker_threads: Option<usize>,
+    /// Whether a run without simulated sockets may open real ones.
+    pub(crate) allows_real_sockets: bool,
+    /// Changes the random numbers that the nodes get from the system.
+    pub(crate) salt: u64,
 }
 
 impl Default for Environment {
     fn default() -> Self {
-        Self { date: DATE, tcp: None, worker_threads: None }
+        Self { date: DATE, tcp: None, worker_threads: None, allows_real_sockets: false, salt: 0 }
     }
 }
 

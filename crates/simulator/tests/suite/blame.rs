@@ -52,25 +52,33 @@ fn a_check_may_follow_other_tests_with_tokio() {
 /// With this setting, OpenRaft 0.10.0-alpha.37 fails after a power loss: `docs/findings/fixed.md`.
 #[cfg(feature = "alpha-37")]
 #[test]
-fn a_failure_that_the_reference_stores_have_too_is_not_the_applications() {
+fn a_failure_that_the_reference_stores_have_too_still_fails_the_test() {
     let config = openraft::Config { enable_leader_restore: Some(true), ..Default::default() };
     let simulation = || counters(Variant::Usual).config(config.clone()).power_loss();
     let crashes = |seed| {
         let script =
             "at 1 s slow_disk leader flush_latency_ns=40ms\nat 1500 ms crash leader for 10 ms";
-        (
-            simulation().follow(seed, script),
-            simulation().fail_on_openraft_defects().follow(seed, script),
-        )
+        simulation().follow(seed, script).err()
     };
-    let found = (1..=20).map(crashes).find(|(_, strict)| strict.is_err());
+    let found = (1..=20).find_map(crashes);
     if cfg!(feature = "openraft-0.10") {
         return assert_eq!(found, None, "0.10.2 has no such defect");
     }
-    let (usual, strict) = found.expect("a seed shows it");
-    assert_eq!(usual, Ok(()));
-    let report = strict.expect_err("it was found").to_string();
+    let report = found.expect("a seed shows it").to_string();
     assert!(report.contains("This is not a defect of your stores"), "{report}");
+}
+
+#[cfg(feature = "alpha-37")]
+#[test]
+fn a_config_that_breaks_the_reference_stores_too_fails_the_test() {
+    let config = openraft::Config {
+        enable_elect: false,
+        enable_leader_restore: Some(false),
+        ..Default::default()
+    };
+    let failure = counters(Variant::Usual).config(config).follow(1, "at 1 s crash leader");
+    let report = failure.expect_err("nobody is elected").to_string();
+    assert!(report.contains("or in your configuration"), "{report}");
 }
 
 /// The leader removes itself from a group of two, and is cut off before the other node has the last entry.
@@ -82,7 +90,7 @@ fn a_removed_voter_that_blocks_all_elections_is_a_defect_of_openraft() {
         |disk: &Disk| disk.open(Variant::Usual),
         crate::app::Add::random,
     );
-    let pair = pair.world("clients=0 end_ms=2000").fail_on_openraft_defects();
+    let pair = pair.world("clients=0 end_ms=2000");
     let found = (500..530)
         .find_map(|ms| pair.repeat(1, &[(500, Fault::Demote(1)), (ms, Fault::Isolate(1))]).err());
     if cfg!(feature = "alpha-37") {

@@ -102,6 +102,37 @@ fn a_mistyped_defect_is_refused() {
     assert!(refusal.starts_with("\"vote_lost\" is not the id of a defect"), "{refusal}");
 }
 
+#[test]
+fn a_check_without_same_state_finds_an_apply_that_is_not_deterministic() {
+    let bare = |variant| {
+        let members = (1..=3).map(|n| (n, BasicNode::default()));
+        Simulation::new(members, move |disk: &Disk| disk.open(variant), Add::random)
+    };
+    for variant in [Variant::AddsTheTime, Variant::AddsAtRandom, Variant::AnswersInOrderOfAMap] {
+        let report = report_of(|| bare(variant).check(1));
+        assert!(report.starts_with("`apply` is not deterministic"), "{variant:?}: {report}");
+    }
+    bare(Variant::UsesEverything).check(1);
+}
+
+#[test]
+fn a_real_socket_fails_a_run_unless_the_test_allows_it() {
+    let simulation = || {
+        let open = |disk: &Disk| {
+            std::net::UdpSocket::bind("127.0.0.1:0").expect("the system has a free port");
+            disk.open(Variant::Usual)
+        };
+        Simulation::new([(1, BasicNode::default())], open, Add::random).world("end_ms=100")
+    };
+    let steps = simulation().run(1, async |cluster| cluster.leader().await);
+    for report in
+        [report_of(|| simulation().check(1)), steps.expect_err("it opens one").to_string()]
+    {
+        assert!(report.contains("tried to open a real socket"), "{report}");
+    }
+    simulation().world("real_sockets=on").check(1);
+}
+
 /// `a_pass_says_what_it_has_not_tested` reads what this prints.
 #[test]
 fn checks_with_gaps_pass() {
@@ -111,8 +142,8 @@ fn checks_with_gaps_pass() {
     bare.check(1);
     bare.same_state(async |_: &Opened| 7).check(1);
     let small = || counters_in_files(Files::Flushed).world("end_ms=500");
+    small().world("power_loss=never").check(1);
     small().check(1);
-    small().power_loss().check(1);
 }
 
 #[test]
@@ -120,12 +151,12 @@ fn a_pass_says_what_it_has_not_tested() {
     let printed = printed_by("checks::checks_with_gaps_pass", &[]);
     let checks: Vec<_> = printed.split("1 seed passed in").skip(1).collect();
     for (gap, expected) in [
-        ("Your data were not compared: add `.same_state`.", [true, false, false, false]),
+        ("not compared, only responses: add `.same_state`.", [true, false, false, false]),
         ("the value of `.same_state` never changed", [false, true, false, false]),
         ("equal data on all nodes", [false, false, true, true]),
         ("Snapshots and purges were not tested", [true, true, false, false]),
         ("your stores keep no files", [true, true, false, false]),
-        ("run another one with `.power_loss()`", [false, false, true, false]),
+        ("Flushes were not tested", [false, false, true, false]),
         ("add `.strict_directories()`", [false, false, false, true]),
         ("add `.torn_writes()`", [false, false, false, true]),
         ("Not reached: a ", [true; 4]),

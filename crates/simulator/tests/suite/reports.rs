@@ -226,8 +226,9 @@ fn a_later_check_of_a_test_can_be_shown() {
 
 /// The faults of an incident, as a report writes them for other applications.
 const OUTAGE: &str = "
-    at 2 s cut n1 n2 for 3 s
+    at 2 s cut n1 n2
     at 2500 ms crash leader for 2 s
+    at 5 s heal
     at 6 s slow_disk n3 flush_latency_ns=10s
     at 6500 ms slow_disk n3 flush_latency_ns=0
     at 9 s pause follower for 1500 ms
@@ -396,6 +397,5 @@ fn a_fault_after_the_usual_end_still_happens() {
 
 #[test]
 fn recovery_waits_for_a_slow_flush() {
-    let strict = counters(Variant::Usual).fail_on_openraft_defects();
-    assert_eq!(strict.repeat(1, &[(1_000, Fault::SlowDisk(5, 45_000))]), Ok(()));
+    assert_eq!(counters(Variant::Usual).repeat(1, &[(1_000, Fault::SlowDisk(5, 45_000))]), Ok(()));
 }

@@ -47,6 +47,14 @@ fn files_that_are_not_flushed_are_found() {
 }
 
 #[test]
+fn a_plain_check_finds_a_store_that_never_flushes() {
+    let never = || counters_in_files(Files::NeverFlushed).fail_fast();
+    let report = crate::report_of(|| never().check(4));
+    assert!(report.contains("power_loss=on"), "{report}");
+    never().world("power_loss=never").check(1);
+}
+
+#[test]
 fn a_truncation_that_is_not_flushed_is_found() {
     let report = report(Files::TruncationNotFlushed, true);
     assert!(report.contains("which its log store should have removed"), "{report}");

@@ -7,6 +7,7 @@ mod own_network;
 mod stores;
 
 use std::any::{Any, TypeId};
+use std::fmt::Debug;
 use std::io;
 use std::sync::Arc;
 use std::time::Duration;
@@ -95,15 +96,15 @@ std::cfg_select! {
 
 /// The type configurations that can be simulated.
 ///
-/// It is implemented for every [`RaftTypeConfig`] whose requests and entries are `Clone`, and whose node ids and nodes
-/// are `Send + Sync`. On OpenRaft 0.10.2, `Membership` and `MembershipEdit` must also be the defaults, because the
-/// checks count majorities.
+/// It is implemented for every [`RaftTypeConfig`] whose requests and entries are `Clone`, whose responses are `Debug`, and
+/// whose node ids and nodes are `Send + Sync`. On OpenRaft 0.10.2, `Membership` and `MembershipEdit` must also be
+/// the defaults, because the checks count majorities.
 pub trait SimulatedTypes:
-    MajorityTypes<Entry: Clone, D: Clone, NodeId: Send + Sync, Node: Send + Sync>
+    MajorityTypes<Entry: Clone, D: Clone, R: Debug, NodeId: Send + Sync, Node: Send + Sync>
 {
 }
 
-impl<C: MajorityTypes<Entry: Clone, D: Clone, NodeId: Send + Sync, Node: Send + Sync>>
+impl<C: MajorityTypes<Entry: Clone, D: Clone, R: Debug, NodeId: Send + Sync, Node: Send + Sync>>
     SimulatedTypes for C
 {
 }

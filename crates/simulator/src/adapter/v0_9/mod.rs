@@ -57,11 +57,12 @@ pub(super) const TRUNCATE: Call<'_> = if cfg!(feature = "storage-v2") {
 /// The type configurations that can be simulated.
 ///
 /// It is implemented for every [`RaftTypeConfig`] with the default `Responder` whose entries are `Clone`, whose
-/// requests are `Clone + Debug`, and whose node ids and nodes are `Send + Sync`.
+/// requests are `Clone + Debug`, whose responses are `Debug`, and whose node ids and nodes are `Send + Sync`.
 pub trait SimulatedTypes:
     RaftTypeConfig<
         Entry: Clone,
         D: Clone + Debug,
+        R: Debug,
         NodeId: Send + Sync,
         Node: Send + Sync,
         Responder = OneshotResponder<Self>,
@@ -73,6 +74,7 @@ impl<C> SimulatedTypes for C where
     C: RaftTypeConfig<
             Entry: Clone,
             D: Clone + Debug,
+            R: Debug,
             NodeId: Send + Sync,
             Node: Send + Sync,
             Responder = OneshotResponder<C>,

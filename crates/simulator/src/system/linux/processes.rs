@@ -27,6 +27,7 @@ pub(crate) struct Processes {
     runtime: Runtime,
     own: Simulated,
     worker_threads: Option<usize>,
+    salt: u64,
     /// Indexed by node.
     running: RefCell<Vec<Option<Rc<Process>>>>,
     /// The contexts of all processes that were started.
@@ -55,20 +56,29 @@ impl Processes {
     /// From now on, each task of `runtime` runs in the process of its node. It must be called on the run's thread.
     pub(crate) fn new(
         runtime: &Runtime,
-        Environment { date, tcp, worker_threads }: Environment,
+        Environment { date, tcp, worker_threads, allows_real_sockets, salt }: Environment,
     ) -> Rc<Self> {
         let own = Simulated::even_if_bypassed().expect("a run has its own thread");
         own.scheduler.date.set(date);
         own.scheduler.shared_runtime.replace(worker_threads.map(|_| runtime.clone()));
         generators::missing(worker_threads.is_some())
             .inspect(|name| own.refuse(Limit::Generator(name)));
+        own.scheduler.refuses_real_sockets.set(!allows_real_sockets);
+        if tcp.is_some() || !allows_real_sockets {
+            offline::forbid_real_sockets(tcp.is_some());
+        }
         if let Some(tcp) = tcp {
-            offline::forbid_real_sockets();
             own.scheduler.descriptors.replace(Some(Descriptors::new(tcp, own.scheduler)));
         }
         let (running, contexts) = Default::default();
-        let processes =
-            Rc::new(Self { runtime: runtime.clone(), own, worker_threads, running, contexts });
+        let processes = Rc::new(Self {
+            runtime: runtime.clone(),
+            own,
+            worker_threads,
+            salt,
+            running,
+            contexts,
+        });
         let weak = Rc::downgrade(&processes);
         runtime.set_poll_hook(move |owner, poll| {
             weak.upgrade().inspect(|processes| processes.poll(owner.node, poll));
@@ -101,11 +111,6 @@ impl Processes {
         self.own.scheduler.descriptors.borrow().as_ref().map(run);
     }
 
-    /// Whether the run has opened a socket that is not simulated.
-    pub(crate) fn has_real_sockets(&self) -> bool {
-        self.own.scheduler.has_real_sockets.get()
-    }
-
     /// The limit that a node has reached since the last call.
     pub(crate) fn take_limit(&self) -> Option<(u16, Limit)> {
         self.own.scheduler.limit.take()
@@ -131,7 +136,7 @@ impl Processes {
     /// Starts a process of a node.
     pub(crate) fn start(self: &Rc<Self>, node: u16, host: Option<Arc<Host>>) {
         let count = self.contexts.borrow().iter().filter(|other| other.node == node).count();
-        let seed = self.runtime.rng("entropy", &[node.into(), count as u64]).next_u64();
+        let seed = self.runtime.rng("entropy", &[node.into(), count as u64]).next_u64() ^ self.salt;
         let context = Context::new(node, host.clone(), seed);
         self.contexts.borrow_mut().push(context);
         let workers = self.worker_threads.filter(|_| node > 0);

@@ -34,8 +34,8 @@ pub(super) struct Scheduler {
     pub(super) date: Cell<Duration>,
     /// `None` unless the run simulates sockets.
     pub(super) descriptors: RefCell<Option<Descriptors>>,
-    /// Whether a run without simulated sockets has opened a real one.
-    pub(super) has_real_sockets: Cell<bool>,
+    /// Whether a run without simulated sockets ends if it tries to open a real one.
+    pub(super) refuses_real_sockets: Cell<bool>,
     pub(super) real_files: RealFiles,
     /// Whether the application has created a tokio runtime with I/O.
     pub(super) has_own_runtime: Cell<bool>,
@@ -106,7 +106,7 @@ impl Simulated {
             others: RefCell::default(),
             date: Cell::new(DATE),
             descriptors: RefCell::default(),
-            has_real_sockets: Cell::default(),
+            refuses_real_sockets: Cell::default(),
             real_files: RealFiles::default(),
             has_own_runtime: Cell::default(),
             shared_runtime: RefCell::default(),

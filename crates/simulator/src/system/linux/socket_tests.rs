@@ -24,14 +24,17 @@ impl Underlay for Loopback {
     }
 }
 
-/// Calls `run` in a thread of a node. Also returns whether the run has opened a real socket.
-fn on_node<T: Send + 'static>(simulates_sockets: bool, run: fn() -> T) -> (T, bool) {
+/// Calls `run` in a thread of a node. Without simulated sockets, it may open real ones.
+fn on_node<T: Send + 'static>(simulates_sockets: bool, run: fn() -> T) -> T {
     RunThread::start(1, true).call(|| {
         let runtime = Runtime::new(1, WakeOrder::Fifo);
         let addresses = Addresses::parse(&["node-1:80".into()]).expect("it is valid");
         let tcp = simulates_sockets
             .then(|| Tcp::new(runtime.clone(), addresses, Sizes::default(), Rc::new(Loopback)));
-        let processes = Processes::new(&runtime, Environment { tcp, ..Environment::default() });
+        let processes = Processes::new(
+            &runtime,
+            Environment { tcp, allows_real_sockets: true, ..Environment::default() },
+        );
         processes.start(1, Some(Host::new(None, runtime.rng("power loss", &[]))));
         let result = Rc::new(Cell::new(None));
         let slot = Rc::clone(&result);
@@ -41,10 +44,9 @@ fn on_node<T: Send + 'static>(simulates_sockets: bool, run: fn() -> T) -> (T, bo
         while runtime.fire_next(Time::ZERO + WAIT).is_some() {
             processes.settle();
         }
-        let has_real_sockets = processes.has_real_sockets();
         processes.end(1, || ());
         processes.end(0, || runtime.shutdown());
-        (result.take().expect("the thread has ended without a panic"), has_real_sockets)
+        result.take().expect("the thread has ended without a panic")
     })
 }
 
@@ -136,7 +138,7 @@ fn transcript() -> Result<Vec<String>> {
 #[test]
 fn simulated_sockets_answer_as_real_ones_do() {
     let real = transcript().expect("the loopback device works");
-    let (simulated, _) = on_node(true, transcript);
+    let simulated = on_node(true, transcript);
     assert_eq!(simulated.expect("the same calls succeed"), real);
 }
 
@@ -175,12 +177,12 @@ fn a_port_stays_taken_after_a_restart_as_a_real_one_does() {
     };
     let real = all();
     assert!(real.contains(&false) && real.contains(&true));
-    assert_eq!(on_node(true, all).0, real);
+    assert_eq!(on_node(true, all), real);
 }
 
 #[test]
 fn only_the_addresses_of_nodes_exist() {
-    let (errors, _) = on_node(true, || {
+    let errors = on_node(true, || {
         use std::net::ToSocketAddrs;
         let own = "node-1:80".to_socket_addrs().ok().and_then(|mut all| all.next());
         let others = [SocketAddr::from(([192, 0, 2, 99], 80)), own.expect("it is known")];
@@ -196,16 +198,7 @@ fn the_kernel_refuses_a_socket_that_bypasses_the_c_library() {
     // SAFETY: it takes no pointer.
     let open =
         || unsafe { libc::syscall(libc::SYS_socket, libc::AF_INET, libc::SOCK_STREAM, 0) } >= 0;
-    assert_eq!([true, false].map(|simulates| on_node(simulates, open).0), [false, true]);
-}
-
-#[test]
-fn a_run_notices_a_real_socket() {
-    let listens = || TcpListener::bind("127.0.0.1:0").is_ok();
-    assert_eq!(
-        [true, false].map(|simulates| on_node(simulates, listens)),
-        [(true, false), (true, true)]
-    );
+    assert_eq!([true, false].map(|simulates| on_node(simulates, open)), [false, true]);
 }
 
 #[test]
@@ -215,7 +208,7 @@ fn the_proxies_of_the_machine_are_hidden() {
         unsafe { libc::setenv(c"HTTPS_PROXY".as_ptr(), c"http://proxy.invalid".as_ptr(), 1) };
         report(
             [true, false]
-                .map(|simulates| on_node(simulates, || std::env::var("HTTPS_PROXY").is_ok()).0),
+                .map(|simulates| on_node(simulates, || std::env::var("HTTPS_PROXY").is_ok())),
         );
     };
     assert_eq!(super::isolated(1, run, |_| ()).result.ok(), Some([false, true]));

@@ -214,11 +214,6 @@ impl Processes {
         None
     }
 
-    /// Sockets are not observed here.
-    pub(crate) fn has_real_sockets(&self) -> bool {
-        false
-    }
-
     pub(crate) fn is_foreign_timer(&self, _timer: u64) -> bool {
         false
     }

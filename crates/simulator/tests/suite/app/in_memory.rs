@@ -110,6 +110,11 @@ pub(crate) enum Variant {
     SnapshotWithLateMembership,
     MachineWithoutItsIndex,
     OrderOfAMap,
+    /// Each counter also grows by the seconds of the clock.
+    AddsTheTime,
+    AddsAtRandom,
+    /// It answers with the counter that comes first in a `HashMap`.
+    AnswersInOrderOfAMap,
     AnswersFromOldCopy,
     AppliesTwice,
     /// It stores the id of the first entry of a batch.
@@ -376,6 +381,24 @@ impl InMemory {
                     copy.clone_from(&machine.values);
                 }
                 answer = copy.get(counter).copied().unwrap_or_default();
+            }
+            Variant::AddsTheTime | Variant::AddsAtRandom => {
+                let seconds = UNIX_EPOCH.elapsed().expect("it is later").as_secs();
+                let more = if self.variant == Variant::AddsTheTime {
+                    seconds
+                } else {
+                    rand::random::<u8>().into()
+                };
+                *machine.values.entry(counter.clone()).or_default() += more;
+            }
+            Variant::AnswersInOrderOfAMap => {
+                answer = machine
+                    .values
+                    .iter()
+                    .collect::<HashMap<_, _>>()
+                    .into_values()
+                    .next()
+                    .map_or(0, |first| *first);
             }
             Variant::OrderOfAMap => {
                 let map: HashMap<&String, &u64> = machine.values.iter().collect();

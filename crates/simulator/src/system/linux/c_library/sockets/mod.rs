@@ -23,8 +23,9 @@ const KIND_MASK: c_int = 0xf;
 replace! {
     fn socket(family: c_int, kind: c_int, protocol: c_int) -> c_int, with original {
         descriptors::with(|all, process| open(all, process, family, kind)).map_or_else(|| {
-            if matches!(family, libc::AF_INET | libc::AF_INET6) {
-                Simulated::with(|own| own.scheduler.has_real_sockets.set(true));
+            let is_refused = || Simulated::with(|own| own.scheduler.refuses_real_sockets.get()) == Some(true);
+            if matches!(family, libc::AF_INET | libc::AF_INET6) && is_refused() {
+                return or_fail(Err(refuse(Limit::RealSocket)));
             }
             original(family, kind, protocol)
         }, or_fail)
