@@ -131,4 +131,4 @@ pub mod timeouts;
 pub use shardscope_runtime::{event, id, key, network, operation, probe, runtime, trace, traffic};
 
 #[doc(hidden)]
-pub use shardscope_runtime::{checker, majority, wire};
+pub use shardscope_runtime::{checker, majority, order, wire};

@@ -63,6 +63,7 @@ pub(crate) fn create_data(
     let data = folder.path().join("data");
     let (voters, shards) = (voters.to_string(), shards.to_string());
     let mut create = Command::new(server);
+    create.env("SHARDSCOPE_SECRET", Secret::in_folder(folder.path())?.file());
     create.arg("create").arg(&data).args(["--voters", &voters, "--shards", &shards]);
     if create.stdout(Stdio::null()).status()?.success() {
         Ok((folder, data))
@@ -103,8 +104,11 @@ impl Cluster {
         let (folder, data) = create_data(&server, shards, voters)?;
         let address = |port: u16| format!("127.0.0.1:{port}").parse::<HostPort>();
         let all = (1..=nodes).map(|node| address(port + node)).collect::<Result<Vec<_>, _>>()?;
-        let addresses =
-            Addresses { nodes: all, placement: address(port)?, secret: Secret::default() };
+        let addresses = Addresses {
+            nodes: all,
+            placement: address(port)?,
+            secret: Secret::in_folder(folder.path())?,
+        };
         let mut processes = Processes::new(server, data, addresses.clone());
         processes.set_node_config(node_config);
         Ok(Self { addresses, processes, _folder: folder })

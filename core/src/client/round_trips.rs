@@ -9,6 +9,7 @@ use std::time::Duration;
 use litemap::LiteMap;
 
 use crate::id::{NodeId, ShardId};
+use crate::order::Order;
 use crate::runtime::Time;
 
 /// Round-trip times, in nanoseconds.
@@ -69,7 +70,7 @@ impl RoundTrips {
     /// the client has measured their distance.
     pub(super) fn sort_fastest_first(&self, shard: ShardId, nodes: &mut [NodeId]) {
         let reads = self.reads.get(&shard);
-        nodes.sort_by_key(|node| {
+        nodes.order_by_key(|node| {
             let read = reads.and_then(|estimates| estimates.get(node)).map(|(read, _)| read);
             (read.or(self.distances.get(node)).copied().unwrap_or(u64::MAX), *node)
         });

@@ -10,6 +10,7 @@ use serde::{Deserialize, Serialize};
 
 use super::lineage::{DISKS_MAX, Lineage, Stamp, by_disk, contains, lacks};
 use crate::id::{NodeId, ReplicaId};
+use crate::order::Order;
 use crate::traffic::Endpoint;
 
 /// All that a process knows about the lineages of the cluster's disks.
@@ -98,7 +99,7 @@ impl History {
     fn stamps_of(&self, node: NodeId) -> Vec<Stamp> {
         let mut disks: Vec<_> =
             self.0.iter().filter(|it| it.disk.0 == node).map(|it| &it.stamps[..]).collect();
-        disks.sort_by_key(|stamps| stamps.last().map(|stamp| stamp.joined));
+        disks.order_by_key(|stamps| stamps.last().map(|stamp| stamp.joined));
         disks[disks.len().saturating_sub(DISKS_MAX)..].concat()
     }
 

@@ -4,6 +4,7 @@
 //! work that concerns several of them.
 
 mod catalog;
+mod copies;
 mod damage;
 mod disk_check;
 mod following;
@@ -60,6 +61,7 @@ use crate::message::Message;
 use crate::network::{Envelope, Network};
 use crate::probe::{Fact, Probe};
 use crate::raft::config::RaftConfig;
+use crate::raft::gate::Gate;
 use crate::raft::types::NodeDisk;
 use crate::raft::{ToNode, row_facts, rows};
 use crate::replica::{NodeContext, Replica, StallDetector, Start};
@@ -112,6 +114,8 @@ struct NodeState {
     /// Messages that arrived while the node was paused or checked its disk, at most [`INBOX_MAX`].
     inbox: RefCell<VecDeque<Envelope<Message>>>,
     operations: OperationQueue,
+    /// Closed while a backup takes its copies.
+    writes: Gate,
     load: RefCell<OperationCounter>,
     /// The last destroyed replicas, with the time.
     destroyed: RefCell<VecDeque<(Time, ReplicaAddress)>>,
@@ -168,6 +172,7 @@ impl Node {
                 replicas: Replicas::default(),
                 inbox: RefCell::default(),
                 operations: OperationQueue::new(capacity, timeouts.serve),
+                writes: Gate::default(),
                 load,
                 destroyed: RefCell::default(),
                 neighbours: RefCell::default(),

@@ -48,6 +48,7 @@ impl Node {
     /// Serves a write. If a split has outdated its route, and this node leads the half with its key, the write goes
     /// there instead of back to its client.
     async fn write_across_split(&self, shard: ShardId, write: Write) -> Result<Served, Reply> {
+        self.0.writes.pass().await;
         let context = &self.0.context;
         let deadline = context.runtime.now() + context.timeouts.serve;
         let first = self.write(shard, write).await;
@@ -83,7 +84,7 @@ impl Node {
         Ok((replica, Request::Write(write), Reply::Written(answer), proof))
     }
 
-    async fn read(
+    pub(super) async fn read(
         &self,
         shard: ShardId,
         (key, version): (Key, u64),

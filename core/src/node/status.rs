@@ -8,6 +8,7 @@ use super::Node;
 use crate::event::Role;
 use crate::id::{NodeId, ReplicaAddress, ReplicaId, ShardId};
 use crate::key::Descriptor;
+use crate::order::Order;
 use crate::raft::log_store::LogStore;
 use crate::raft::state::ShardState;
 use crate::raft::types::{LogId, Membership, StoredMembership};
@@ -157,7 +158,7 @@ pub fn shards(applied: impl Iterator<Item = Descriptor>) -> Vec<Descriptor> {
         next = at + 1;
     }
     // A shard comes after all that can supersede it.
-    newest.sort_by_key(|d| (d.range.start, Reverse(d.epoch.version), d.shard));
+    newest.order_by_key(|d| (d.range.start, Reverse(d.epoch.version), d.shard));
     let mut covering: Vec<Descriptor> = Vec::new();
     newest.retain(|shard| {
         covering.retain(|before| before.range.contains(shard.range.start));

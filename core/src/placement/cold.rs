@@ -13,6 +13,7 @@
 use super::Layout;
 use super::view::{ClusterView, ShardView};
 use crate::key::Descriptor;
+use crate::order::Order;
 
 /// Maximum number of merges at a time, because each may first have to move a shard.
 const MERGES_MAX: usize = 16;
@@ -26,7 +27,7 @@ pub(super) fn pairs(view: &ClusterView) -> Vec<[&Descriptor; 2]> {
         shard.is_cold && shard.is_reconciled && members.all(|it| view.state(it.node).is_sound())
     };
     let mut due: Vec<_> = view.shards.iter().filter(is_due).map(|it| &*it.descriptor).collect();
-    due.sort_by_key(|shard| shard.range.start);
+    due.order_by_key(|shard| shard.range.start);
     let runs = due.chunk_by(|left, right| {
         left.range.end == right.range.start && replica_counts(left) == replica_counts(right)
     });

@@ -24,6 +24,7 @@ use crate::event::{EventKind, PlacementStep, Refusal};
 use crate::id::{NodeId, ReplicaId, ShardId};
 use crate::key::{Descriptor, Epoch, Key, KeyRange, Member};
 use crate::message::{OrderReply, PlacementOrder, ShardReport};
+use crate::order::Order;
 use crate::raft::entry::Split;
 use crate::runtime::Time;
 
@@ -214,7 +215,7 @@ impl Placement {
         let others = members.filter(|node| Some(*node) != leader);
         let mut ask: Vec<NodeId> = leader.into_iter().chain(others).collect();
         // A node that is down costs a full timeout, so ask it last.
-        ask.sort_by_key(|node| !self.is_live(*node));
+        ask.order_by_key(|node| !self.is_live(*node));
         let mut asked = 0;
         while asked < ask.len().min(LEADER_QUERIES_MAX) {
             let node = ask[asked];

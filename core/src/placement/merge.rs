@@ -86,11 +86,7 @@ impl State {
         let [left, right] = self.check_merge(one, other, keys)?;
         let intent = MergeIntent { left: left.shard, right: right.shard, attempt: None };
         self.trace.record(EventKind::MergeStarted { left: left.shard, right: right.shard });
-        let layout = Layout::of(&left);
         self.store.set_merge(intent);
-        if !layout.is_reached(&right.members) {
-            self.set_target(right.shard, layout, Author::Other);
-        }
         self.spawn_merge(intent);
         Ok(())
     }
@@ -104,8 +100,15 @@ impl State {
         self.store.is_absorbed(shard)
     }
 
+    /// Starts or resumes a merge, including its move: a crash may have kept only the intent.
     pub(super) fn spawn_merge(&mut self, intent: MergeIntent) {
-        let MergeIntent { left, right, .. } = intent;
+        let MergeIntent { left, right, attempt } = intent;
+        if let (None, Some(layout), Some(moved)) =
+            (attempt, self.store.shard(left).map(|it| Layout::of(&it)), self.store.shard(right))
+            && !layout.is_reached(&moved.members)
+        {
+            self.set_target(right, layout, Author::Other);
+        }
         let note = format!("merging {right} into {left}, once all their replicas are ready");
         self.work.merges.push(MergeHandle { shards: [left, right], started_at: self.now(), note });
         self.spawn(self.placement().run_merge(intent));

@@ -8,6 +8,7 @@ use super::driver::Author;
 use super::health::{Allowed, NodeState};
 use super::view::{ClusterView, NodeView, ShardView};
 use crate::id::{NodeId, ShardId};
+use crate::order::Order;
 
 /// No further shard is repaired while this many are changing, because each change copies data (PD:
 /// `replica-schedule-limit`).
@@ -61,7 +62,7 @@ fn replace(view: &ClusterView, shard: &ShardView, node: NodeId) -> Option<Repair
     *target.voters.iter_mut().chain(&mut target.learners).find(|place| **place == node)? = spare;
     if shard.leader == Some(node) {
         // The first voter succeeds the leader, and nothing is known yet about the speed of the spare node.
-        target.voters.sort_by_key(|voter| *voter == spare);
+        target.voters.order_by_key(|voter| *voter == spare);
     }
     let failed = (shard.is_newcomer(node) && shard.broken.contains(&node)).then_some(node);
     Some(Repair {

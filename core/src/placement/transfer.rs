@@ -11,7 +11,7 @@ use crate::event::{EventKind, PlacementStep, Refusal};
 use crate::id::{NodeId, ShardId};
 use crate::message::{OrderReply, PlacementOrder};
 
-/// Delay before placement asks who leads. It doubles each time, until the transfer is overdue.
+/// Delay before placement asks who leads. It doubles each time, up to [`OVERDUE_AFTER`].
 const POLL_DELAY: Duration = Duration::from_millis(20);
 const OVERDUE_AFTER: Duration = Duration::from_secs(4);
 
@@ -45,12 +45,10 @@ impl State {
 
 impl Placement {
     async fn order_transfer(&self, shard: ShardId, to: NodeId) -> RequestResult {
-        let dropped = |reason| {
-            self.state().trace.record(EventKind::TransferDropped { shard, to });
-            RequestResult::Cancelled(reason)
-        };
+        let record_drop = || self.state().trace.record(EventKind::TransferDropped { shard, to });
         let Some((leader, report)) = self.ask_leader(shard).await else {
-            return dropped(format!("no leader of {shard} answered"));
+            record_drop();
+            return RequestResult::Cancelled(format!("no leader of {shard} answered"));
         };
         if leader == to {
             return RequestResult::Done;
@@ -68,37 +66,45 @@ impl Placement {
             Some(OrderReply::Refused(why)) => {
                 self.state().record(to, Evidence::Failed);
                 self.state().trace.record(EventKind::StepRefused { shard, step, why });
-                RequestResult::Refused(why.to_string())
+                return RequestResult::Refused(why.to_string());
             }
-            Some(OrderReply::NotLeader(_)) => dropped("the leader changed meanwhile".into()),
-            // The balancer judges its transfers by the heartbeats.
-            _ if self.state().open_transfer(shard).is_none() => RequestResult::Unknown,
-            // The transfer may have started even without a reply.
-            _ => self.watch_transfer(shard, Some(leader), to).await,
+            Some(OrderReply::NotLeader(_)) => record_drop(),
+            _ => {}
         }
+        // The balancer judges its transfers by the heartbeats.
+        if self.state().open_transfer(shard).is_none() {
+            return RequestResult::Unknown;
+        }
+        // The transfer may have started whatever the reply says, because the network can repeat an order.
+        self.watch_transfer(shard, Some((leader, report.term)), to).await
     }
 
+    /// Waits until a leader's report shows the result. `ordered` is the leader that got the order, and its term.
     async fn watch_transfer(
         &self,
         shard: ShardId,
-        from: Option<NodeId>,
+        ordered: Option<(NodeId, u64)>,
         to: NodeId,
     ) -> RequestResult {
-        let runtime = &self.0.runtime;
-        let (mut delay, deadline) = (POLL_DELAY, runtime.now() + OVERDUE_AFTER);
-        let reason = loop {
-            runtime.sleep(delay.min(deadline.since(runtime.now()))).await;
-            delay *= 2;
+        let (runtime, open) = (&self.0.runtime, || self.state().open_transfer(shard));
+        let (mut delay, deadline, own) = (POLL_DELAY, runtime.now() + OVERDUE_AFTER, open());
+        loop {
+            let left = Some(deadline.since(runtime.now())).filter(|left| !left.is_zero());
+            runtime.sleep(left.map_or(delay, |left| left.min(delay))).await;
+            delay = (delay * 2).min(OVERDUE_AFTER);
             match self.ask_leader(shard).await {
                 Some((leader, _)) if leader == to => {
-                    from.into_iter().for_each(|it| self.state().record(it, Evidence::Relieved));
+                    ordered.inspect(|(from, _)| self.state().record(*from, Evidence::Relieved));
                     return RequestResult::Done;
                 }
                 _ if runtime.now() < deadline => {}
-                Some((leader, _)) => break format!("{leader} leads instead"),
-                None => break format!("placement cannot tell who leads {shard}"),
+                // No term lies between the two leaders, so the target has never led.
+                Some((leader, now)) if ordered.is_some_and(|(_, term)| now.term <= term + 1) => {
+                    return RequestResult::Cancelled(format!("{leader} leads instead"));
+                }
+                None if open() == own && !self.is_absorbed(shard) => {}
+                _ => return RequestResult::Unknown,
             }
-        };
-        RequestResult::Cancelled(reason)
+        }
     }
 }

@@ -8,7 +8,7 @@ use std::task::{Poll, Waker};
 #[derive(Default)]
 pub struct Gate {
     closed: Cell<bool>,
-    /// Wakes the tasks that wait: the one that applies entries, and those of health checks.
+    /// Wakes the tasks that wait: such as the one that applies entries, and those of health checks.
     waiting: RefCell<Vec<Waker>>,
 }
 

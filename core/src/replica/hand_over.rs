@@ -17,6 +17,7 @@ use crate::id::ReplicaId;
 use crate::key::Member;
 use crate::message::Message;
 use crate::network::Envelope;
+use crate::order::Order;
 use crate::raft::message::{RaftMessage, Rpc};
 use crate::raft::state::members;
 use crate::raft::{RaftHandle, WriteError};
@@ -43,7 +44,7 @@ impl Replica {
     fn successors(&self, raft: &RaftHandle) -> Vec<Member> {
         let members = members(&raft.newest_membership());
         let mut matched = raft.status().matched;
-        matched.sort_by_key(|(_, index)| Reverse(*index));
+        matched.order_by_key(|(_, index)| Reverse(*index));
         let voter =
             |(id, _): &(ReplicaId, u64)| members.iter().find(|m| m.replica == *id && m.voter);
         matched.iter().filter_map(voter).copied().collect()

@@ -246,7 +246,9 @@ impl LiveCluster {
                 self.request(AdminRequest::Transfer { shard, node }).await
             }
             Command::Move { shard, voters, learners } => {
-                self.request(AdminRequest::Move { shard, voters, learners }).await
+                let allows_fewer_voters = false;
+                self.request(AdminRequest::Move { shard, voters, learners, allows_fewer_voters })
+                    .await
             }
             Command::Write { key, value } => {
                 self.execute(key, Operation::Write(Change::Put { value }))
@@ -278,10 +280,17 @@ impl LiveCluster {
         };
         let shard = PhasePlan::CHILD;
         let (first, newcomers) = (PhasePlan::INITIAL_NODES.to_vec(), PhasePlan::NEW_NODES.to_vec());
+        // The story ends with two voters.
+        let move_to = |voters, learners| AdminRequest::Move {
+            shard,
+            voters,
+            learners,
+            allows_fewer_voters: true,
+        };
         let change = match phase {
             2 => AdminRequest::Split { key: self.state.borrow().phases.plan.split_key() },
-            3 => AdminRequest::Move { shard, voters: first, learners: newcomers },
-            _ => AdminRequest::Move { shard, voters: newcomers, learners: Vec::new() },
+            3 => move_to(first, newcomers),
+            _ => move_to(newcomers, Vec::new()),
         };
         let result = self.request(change).await;
         if result.is_err() {

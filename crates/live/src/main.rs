@@ -63,17 +63,18 @@ async fn run(cli: &Cli) -> Result<(), Box<dyn Error>> {
     let listener = page::listen(cli.port).map_err(|error| {
         format!("port {} cannot be used ({error}): choose another one with `--port`", cli.port)
     })?;
-    let url = format!("http://{}", listener.local_addr()?);
+    let key = format!("{:016x}{:016x}", getrandom::u64()?, getrandom::u64()?);
+    let url = format!("http://{}/{key}/", listener.local_addr()?);
     let address = |port: u16| format!("127.0.0.1:{port}").parse::<HostPort>();
     let nodes = (1..=NODES).map(|n| address(cli.first + n)).collect::<Result<Vec<_>, _>>()?;
-    let (placement, secret) = (address(cli.first)?, Secret::default());
+    let (placement, secret) = (address(cli.first)?, Secret::of_user()?);
     let addresses = Addresses { nodes, placement, secret };
     let (server, data) = (cli.server.clone(), cli.data.clone());
     let serve = async {
         let cluster = LiveCluster::start(Settings { server, data, addresses }).await?;
         print_instructions(&cluster, cli, &url);
         tokio::select! {
-            served = page::serve(cluster.clone(), &cli.www, listener) => match served? {},
+            served = page::serve(cluster.clone(), &cli.www, &key, listener) => match served? {},
             never = cluster.supervise() => match never {},
         }
     };

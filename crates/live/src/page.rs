@@ -1,5 +1,7 @@
 //! The HTTP server of the page, for this machine only.
 //!
+//! All paths lie below a random key that only the user's terminal shows, so other accounts cannot use the cluster.
+//!
 //! | path | serves |
 //! | --- | --- |
 //! | `/` | the page, attached to the processes |
@@ -69,13 +71,14 @@ enum PageResponse {
 /// A request, and the channel for its answer as JSON.
 type PendingRequest = (PageRequest, oneshot::Sender<String>);
 
-/// Serves the page in `www` forever.
+/// Serves the page in `www` forever, at `/KEY/`.
 ///
 /// # Errors
 /// If the page cannot be read, or the system accepts no more connections.
 pub async fn serve(
     cluster: Rc<LiveCluster>,
     www: &Path,
+    key: &str,
     listener: TcpListener,
 ) -> std::io::Result<Infallible> {
     std::fs::metadata(www.join("index.html"))?;
@@ -88,6 +91,9 @@ pub async fn serve(
         .route("/client-socket", any(handle_clients).with_state(socket_sender))
         .nest_service("/simulator", files(site()))
         .fallback_service(files(site().with_attribute(LIVE_ATTRIBUTE)));
+    let refusal = (StatusCode::FORBIDDEN, "Open the whole address that the command has printed.");
+    let router =
+        Router::new().nest_service(&format!("/{key}"), router).fallback(async move || refusal);
     let listener = tokio::net::TcpListener::from_std(listener)?;
     tokio::select! {
         ended = axum::serve(listener, router) => {

@@ -70,7 +70,7 @@ pub struct Addresses {
     pub nodes: Vec<HostPort>,
     /// Placement.
     pub placement: HostPort,
-    /// The secret. Both ends of each connection must prove that they know it.
+    /// The secret. It authenticates and encrypts each connection.
     pub secret: Secret,
 }
 

@@ -8,6 +8,7 @@
 use std::ops::ControlFlow;
 use std::time::Duration;
 
+use futures::future::join_all;
 use shardscope_core::client::{Client, ClientTask, LoadOptions};
 use shardscope_core::event::{EventKind, OperationOutcome};
 use shardscope_core::id::ClientId;
@@ -17,10 +18,11 @@ use shardscope_core::timeouts::Timeouts;
 use shardscope_core::traffic::Endpoint;
 use thiserror::Error;
 
-use crate::addresses::Addresses;
+use crate::addresses::{Addresses, HostPort};
 use crate::admin::{self, AdminRequest, AdminResponse, RequestError};
 use crate::host::Host;
 use crate::node::MESSAGE_DELAY_MAX;
+use crate::wire::{CloseReason, Connection};
 
 /// The first session number. Data of format 1 can contain the ids of smaller ones, which all have 16 bits.
 pub(crate) const FIRST_OWN_ID: u64 = 1 << 32;
@@ -37,6 +39,9 @@ pub enum OperationError {
     /// The system provides no random numbers.
     #[error("the system provides no random numbers: {0}")]
     Random(#[from] getrandom::Error),
+    /// No node accepts a connection from this process.
+    #[error("cannot use the node at {0}: {1}")]
+    Refused(HostPort, CloseReason),
     /// The operation was not carried out.
     #[error("no node served key {0}; nothing was changed. Run `status` to see what is wrong")]
     Failed(Key),
@@ -112,11 +117,25 @@ pub async fn execute(
         EventKind::Completed { outcome, answer, .. } => ControlFlow::Break((*outcome, *answer)),
         _ => ControlFlow::Continue(()),
     });
-    match completed.await {
+    let completed = tokio::select! {
+        completed = completed => completed,
+        Some(error) = find_refusal(addresses), if !operation.is_write() => return Err(error),
+    };
+    match completed {
         (OperationOutcome::Ok, Some(answer)) => Ok(answer),
         (OperationOutcome::Unknown, _) => Err(OperationError::Unknown(key)),
         _ => Err(OperationError::Failed(key)),
     }
+}
+
+/// If an operation takes a while, finds out whether the nodes have another secret or version.
+async fn find_refusal(addresses: &Addresses) -> Option<OperationError> {
+    tokio::time::sleep(MESSAGE_DELAY_MAX).await;
+    let connect = |address| Connection::connect(address, &addresses.secret);
+    let errors = join_all(addresses.nodes.iter().map(connect)).await.into_iter().map(Result::err);
+    let mut all = addresses.nodes.iter().zip(errors.collect::<Option<Vec<_>>>()?);
+    let (address, reason) = all.find(|(_, reason)| reason.is_permanent())?;
+    Some(OperationError::Refused(address.clone(), reason))
 }
 
 /// Asks placement for a session number that no client has had. Retries, because placement may still be starting.

@@ -152,7 +152,9 @@ fn print_instructions(processes: &Processes, program: &Path) {
         ("shard status", "show where the shards are and who leads them"),
         (&format!("kill -9 {n1}"), "kill n1; it restarts after 10 s"),
     ] {
-        println!("    {command:<22} {effect}");
+        if !command.starts_with("shard move") || processes.addresses().node_count() >= 5 {
+            println!("    {command:<22} {effect}");
+        }
     }
     println!("\nPress Ctrl-C to stop the cluster.");
 }

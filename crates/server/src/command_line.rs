@@ -4,7 +4,6 @@ mod accept;
 mod backup;
 mod change;
 mod drain;
-mod operator;
 mod parse;
 mod status;
 mod ticket;
@@ -16,7 +15,7 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use clap::{Args, Parser, Subcommand};
-use shardscope_core::id::{NodeId, ShardId};
+use shardscope_core::id::NodeId;
 use shardscope_core::key::Key;
 use shardscope_core::operation::{Answer, Change, Operation, WriteAnswer};
 use shardscope_io::{eprintln, println};
@@ -25,10 +24,9 @@ use tokio::time::timeout;
 use tracing_subscriber::EnvFilter;
 
 use crate::addresses::{Addresses, HostPort};
-use crate::admin::AdminRequest;
 use crate::node::{NodeConfig, ProcessConfig};
 use crate::placement::PlacementConfig;
-use crate::secret::Secret;
+use crate::secret::{Secret, SecretError};
 use crate::{client, cluster, node, placement};
 
 /// A sharded key-value store whose keys and values are integers from 0 to 2^64 - 2.
@@ -75,10 +73,11 @@ pub struct ClusterArgs {
         default_value = "127.0.0.1:7100"
     )]
     placement: HostPort,
-    /// A file with the secret that all processes of the cluster share: at least 16 characters
+    /// A file with the secret that all processes of the cluster share [default: ~/.config/shardscope/secret]
     ///
-    /// Create one with `openssl rand -hex 32`. Both ends of a connection prove that they know the secret, but nothing
-    /// is encrypted. Anyone who knows it can read and write all keys, and split, merge and move shards.
+    /// The secret authenticates and encrypts all connections. Anyone who can read the file can read and write all keys,
+    /// and split, merge and move shards. The default file is created on first use; copy it to the cluster's other
+    /// machines. A file of your own needs at least 16 random characters.
     #[arg(long, global = true, value_name = "FILE", env = "SHARDSCOPE_SECRET")]
     secret: Option<PathBuf>,
 }
@@ -95,7 +94,7 @@ pub struct ProcessArgs {
     /// The address to listen on, if it differs from the one in --peers or --placement
     #[arg(long, value_name = "ADDRESS")]
     listen: Option<HostPort>,
-    /// Allow connections from other machines without a secret. Anyone who can connect can then read and change all data
+    /// Allow --metrics on an address that other machines can reach. Anyone who can connect can then read the metrics
     #[arg(long)]
     trust_network: bool,
     /// Serve metrics for Prometheus on this address, such as 127.0.0.1:9464
@@ -174,6 +173,8 @@ pub enum Command {
         value: u64,
     },
     /// Print the keys from FIRST to LAST with their values
+    ///
+    /// It reads one page after the other, so it may see a later write and miss an earlier one. `backup` saves one moment.
     Scan {
         /// The first key
         #[arg(value_parser = parse::integer, default_value_t = 0)]
@@ -182,9 +183,19 @@ pub enum Command {
         #[arg(value_parser = parse::integer, default_value_t = u64::MAX - 1)]
         last: u64,
     },
-    /// Creates, inspects or changes a cluster.
+    /// Create the data folders of a new cluster, empty or from a backup
+    Create(backup::CreateArgs),
+    /// Save all keys and values in a file, while the cluster serves
+    ///
+    /// The file holds one moment of the cluster, with every write that was acknowledged before the command began. Writes
+    /// wait while the leaders take their copies. The file appears only when it is complete. To restore it, run
+    /// `create FOLDER --from FILE`.
+    Backup(backup::BackupArgs),
+    /// Show all shards, and what is wrong with the cluster; fail if anything is
+    Status(status::StatusArgs),
+    /// Changes a shard.
     #[command(flatten)]
-    Change(operator::OperatorCommand),
+    Change(change::ChangeCommand),
     /// Let stopped nodes use folders that they have rejected as old copies, or as one of two histories
     ///
     /// First stop all processes, and move aside placement's folder and all that are newer or from the other history.
@@ -194,35 +205,6 @@ pub enum Command {
         #[arg(required = true, value_name = "FOLDER")]
         folders: Vec<PathBuf>,
     },
-    // For callers of `run`. The command line parses these as `Change`.
-    /// Creates an empty cluster.
-    #[command(skip)]
-    Create {
-        /// A new folder.
-        folder: PathBuf,
-        /// The number of replicas of each shard.
-        voters: u16,
-        /// The number of shards.
-        shards: u16,
-    },
-    /// Prints the status.
-    #[command(skip)]
-    Status {
-        /// Whether to print JSON.
-        json: bool,
-    },
-    #[doc(hidden)]
-    #[command(skip)]
-    Split { key: u64 },
-    #[doc(hidden)]
-    #[command(skip)]
-    Merge { shard: ShardId, neighbour: ShardId },
-    #[doc(hidden)]
-    #[command(skip)]
-    Move { shard: ShardId, nodes: Vec<NodeId>, learners: Vec<NodeId> },
-    #[doc(hidden)]
-    #[command(skip)]
-    Transfer { shard: ShardId, node: NodeId },
 }
 
 /// The expected value of `cas`; `None` if the key must not exist.
@@ -257,17 +239,12 @@ pub fn run(cluster: ClusterArgs, command: Command) -> ExitCode {
         print_panic(panic);
         std::process::abort();
     }));
-    let ClusterArgs { peers, placement, secret } = cluster;
+    crate::private::restrict_new_files();
     start_logging(&command);
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
     let result = match runtime {
         Ok(runtime) => {
-            let secret = secret.as_deref().map(Secret::read).transpose();
-            let work = async {
-                let secret = secret?.unwrap_or_default();
-                execute_command(command, &Addresses { nodes: peers, placement, secret }).await
-            };
-            runtime.block_on(LocalSet::new().run_until(work))
+            runtime.block_on(LocalSet::new().run_until(execute_command(command, cluster)))
         }
         Err(error) => Err(format!("cannot start the async runtime: {error}").into()),
     };
@@ -280,10 +257,10 @@ pub fn run(cluster: ClusterArgs, command: Command) -> ExitCode {
     }
 }
 
-/// Logs to stderr: servers from level `info`, other commands only errors. `RUST_LOG` overrides this.
+/// Logs to stderr: servers from level `info`, other commands not at all. `RUST_LOG` overrides this.
 fn start_logging(command: &Command) {
     let is_server = matches!(command, Command::Node { .. } | Command::Placement { .. });
-    let default = if is_server { "info,openraft=error" } else { "error" };
+    let default = if is_server { "info,openraft=error" } else { "off" };
     let filter = EnvFilter::try_from_default_env().unwrap_or_else(|_| EnvFilter::new(default));
     tracing_subscriber::fmt()
         .with_env_filter(filter)
@@ -298,16 +275,22 @@ const SLOW_OPERATION: Duration = Duration::from_secs(3);
 
 type CommandResult = Result<ExitCode, Box<dyn std::error::Error>>;
 
-async fn execute_command(command: Command, addresses: &Addresses) -> CommandResult {
+impl ClusterArgs {
+    fn into_addresses(self) -> Result<Addresses, SecretError> {
+        let secret = self.secret.as_deref().map_or_else(Secret::of_user, Secret::read)?;
+        Ok(Addresses { nodes: self.peers, placement: self.placement, secret })
+    }
+}
+
+async fn execute_command(command: Command, cluster: ClusterArgs) -> CommandResult {
+    let addresses = &cluster.into_addresses()?;
     match command {
         Command::Cluster { folder, placement } => {
             cluster::run(addresses, &folder, placement).await?;
             Ok(ExitCode::SUCCESS)
         }
-        Command::Create { folder, voters, shards } => {
-            let create = backup::CreateArgs { folder, voters, shards, nodes: None, from: None };
-            create.run(addresses).await.map(|()| ExitCode::SUCCESS)
-        }
+        Command::Create(create) => create.run(addresses).await.map(|()| ExitCode::SUCCESS),
+        Command::Backup(backup) => backup.run(addresses).await.map(|()| ExitCode::SUCCESS),
         Command::Node { id, config, process } => {
             let id = NodeId(id);
             let own = addresses.node(id).ok_or_else(|| {
@@ -316,12 +299,12 @@ async fn execute_command(command: Command, addresses: &Addresses) -> CommandResu
                     addresses.node_count()
                 )
             })?;
-            let process = process_config(process, own, addresses)?;
+            let process = process_config(process, own)?;
             node::run(id, &process, addresses, config).await?;
             Ok(ExitCode::SUCCESS)
         }
         Command::Placement { config, process } => {
-            let process = process_config(process, &addresses.placement, addresses)?;
+            let process = process_config(process, &addresses.placement)?;
             placement::run(&process, addresses, config).await?;
             Ok(ExitCode::SUCCESS)
         }
@@ -338,39 +321,24 @@ async fn execute_command(command: Command, addresses: &Addresses) -> CommandResu
         Command::Scan { first, last } => {
             execute(addresses, first, Operation::Scan { end: Key(last + 1) }).await
         }
-        Command::Status { json } => status::StatusArgs { json, wait: None }.run(addresses).await,
+        Command::Status(status) => status.run(addresses).await,
         Command::AcceptOldData { folders } => {
             accept::run(folders).await.map(|()| ExitCode::SUCCESS)
         }
-        Command::Change(command) => command.run(addresses).await,
-        Command::Split { key } => request(addresses, AdminRequest::Split { key: Key(key) }).await,
-        Command::Merge { shard, neighbour: with } => {
-            request(addresses, AdminRequest::Merge { shard, with }).await
-        }
-        Command::Move { shard, nodes, learners } => {
-            request(addresses, AdminRequest::Move { shard, voters: nodes, learners }).await
-        }
-        Command::Transfer { shard, node } => {
-            request(addresses, AdminRequest::Transfer { shard, node }).await
-        }
+        Command::Change(change) => change.run(addresses).await.map(|()| ExitCode::SUCCESS),
     }
 }
 
-/// Refuses to listen for other machines without a secret, unless the user trusts the network.
-fn process_config(
-    process: ProcessArgs,
-    own: &HostPort,
-    addresses: &Addresses,
-) -> Result<ProcessConfig, String> {
+/// Refuses to serve metrics to other machines, unless the user trusts the network.
+fn process_config(process: ProcessArgs, own: &HostPort) -> Result<ProcessConfig, String> {
     let ProcessArgs { data: folder, listen, trust_network, metrics } = process;
-    let listen = listen.unwrap_or_else(|| own.clone());
-    if listen.is_loopback() || trust_network || addresses.secret.file().is_some() {
-        return Ok(ProcessConfig { folder, listen, metrics });
+    if let Some(open) = metrics.as_ref().filter(|it| !it.is_loopback() && !trust_network) {
+        return Err(format!(
+            "other machines can reach {open}, and the secret does not protect metrics. Choose a loopback address, or \
+             add --trust-network"
+        ));
     }
-    Err(format!(
-        "other machines can reach {listen}, and without a secret they could read and change all data. \
-         Give every process the same --secret"
-    ))
+    Ok(ProcessConfig { folder, listen: listen.unwrap_or_else(|| own.clone()), metrics })
 }
 
 async fn write(addresses: &Addresses, key: u64, change: Change) -> CommandResult {
@@ -402,15 +370,10 @@ fn value_or_none(value: Option<u64>) -> String {
     value.map_or_else(|| "none".into(), |value| value.to_string())
 }
 
-/// Starts a change of a shard, without waiting.
-async fn request(addresses: &Addresses, request: AdminRequest) -> CommandResult {
-    change::run(addresses, request, change::Wait::default()).await?;
-    Ok(ExitCode::SUCCESS)
-}
-
 #[cfg(test)]
 mod tests {
     use clap::CommandFactory;
+    use shardscope_core::id::ShardId;
 
     use super::*;
 

@@ -18,10 +18,12 @@ use tempfile::TempDir;
 use thiserror::Error;
 
 use crate::client::FIRST_OWN_ID;
+use crate::durable::sync_name;
 use crate::frame::identity::Identity;
 use crate::host::Host;
 use crate::placement::SESSIONS;
-use crate::store::{Store, StoreError, Stored, sync_name};
+use crate::private;
+use crate::store::{Store, StoreError, Stored};
 
 /// Why a cluster was not created.
 #[derive(Debug, Error)]
@@ -74,7 +76,7 @@ pub(crate) async fn create_with(
     };
     let shards: Vec<_> = states.iter().map(describe).collect();
     let failed = |error| StoreError::Folder(folder.to_owned(), error);
-    fs::create_dir_all(folder).map_err(failed)?;
+    private::create_folder(folder).map_err(failed)?;
     // No process must start with half of its shards.
     let unfinished = TempDir::with_prefix_in("unfinished-", folder).map_err(failed)?;
     for node in (1..=nodes).map(NodeId) {

@@ -14,7 +14,7 @@
 //! create                    writes the data folders of a new cluster
 //! backup                    writes a backup file, from a running cluster or from stopped folders
 //! host                      runs the layer's runtime as a tokio task, on the machine's clock
-//! wire                      carries the layer's messages over TCP
+//! wire                      carries the layer's messages over TCP, encrypted
 //! admin                     requests to placement: status, split, move, transfer
 //! status                    asks all processes, and judges the health of the cluster
 //! histories                 sorts processes by the history of the cluster that they have
@@ -27,6 +27,7 @@
 //! pieces                    encodes and decodes snapshots piece by piece
 //! stopped_folder            reads the folder of a stopped process
 //! store                     keeps the layer's rows in a redb file
+//! private                   keeps other accounts out of the files
 //! addresses, secret         where the processes listen, and the secret that they share
 //! ```
 
@@ -39,7 +40,9 @@ mod blocking;
 pub mod client;
 pub mod cluster;
 pub mod command_line;
+mod copies;
 pub mod create;
+mod durable;
 mod flight;
 #[cfg(test)]
 mod formats;
@@ -50,6 +53,7 @@ mod metrics;
 pub mod node;
 mod pieces;
 pub mod placement;
+mod private;
 mod process;
 pub mod processes;
 pub mod secret;

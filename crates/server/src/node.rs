@@ -22,13 +22,14 @@ use tokio::task::spawn_local;
 use tracing::{debug, error, info, warn};
 
 use crate::addresses::Addresses;
+use crate::copies::Copies;
 use crate::frame::inspection::Inspection;
 use crate::host::{Host, RuntimeHandle, stop_signal};
 pub use crate::process::{ProcessConfig, ServeError};
 use crate::process::{admission, bind, parent_ended, scarce_bytes};
 use crate::store::{DiskFailure, OpenedDisk, Store};
 use crate::watch::ProcessStatus;
-use crate::wire::{Services, WatchSource};
+use crate::wire::{BackupService, Services, WatchSource};
 use crate::{flight, metrics};
 
 /// Maximum expected delay of a small message between two nodes, on a busy machine with a slow disk. The layer derives
@@ -134,13 +135,18 @@ pub async fn run(
     host.wire.set_history_owner(HostedNode(node.clone(), host.handle.clone()));
     let (folder, known_nodes) = (process.folder.clone(), addresses.node_count());
     let (inspected, stopping) = (node.clone(), node.clone());
+    let (copied, handle) = (node.clone(), host.handle.clone());
+    let backup: BackupService = Rc::new(move |connection, identity| {
+        Box::pin(Copies::new(copied.clone(), handle.clone()).serve(connection, identity))
+    });
     let serves_clients = Rc::new(once_started(node.clone()));
     let inspect = Rc::new(move || inspect(&inspected, &folder, known_nodes));
     let status = move || ProcessStatus::Node(node.report(LOG_ENTRIES_SHOWN));
     let watch = WatchSource::new(host.trace.clone(), status)?;
     metrics::start(process, &host.wire, &watch).await?;
     host.wire.connect(addresses);
-    let services = Services { watch, inspect, serves_clients, admin: None, breakable };
+    let services =
+        Services { watch, inspect, serves_clients, admin: None, backup: Some(backup), breakable };
     spawn_local(host.wire.clone().listen(listener, addresses.secret.clone(), services));
     info!("{id} listens on {}; its data is in {}", process.listen, process.folder.display());
     run_until_stopped(&host, &failure, &store, hand_over(&host, stopping)).await

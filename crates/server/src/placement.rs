@@ -188,8 +188,14 @@ pub async fn run(
     spawn_local(Rc::clone(&handler).run(requests));
     host.wire.connect(addresses);
     let serves_clients = Rc::new(|| true);
-    let services =
-        Services { watch, inspect, serves_clients, admin: Some(sender), breakable: None };
+    let services = Services {
+        watch,
+        inspect,
+        serves_clients,
+        admin: Some(sender),
+        backup: None,
+        breakable: None,
+    };
     spawn_local(host.wire.clone().listen(listener, addresses.secret.clone(), services));
     info!("placement listens on {}; its data is in {}", process.listen, process.folder.display());
     spawn_local(log_waiting(placement.clone()));

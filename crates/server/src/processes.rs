@@ -78,9 +78,7 @@ impl Processes {
         let mut command = Command::new(&self.program);
         command.env("SHARDSCOPE_PEERS", peers.join(","));
         command.env("SHARDSCOPE_PLACEMENT", self.addresses.placement.as_str());
-        if let Some(file) = self.addresses.secret.file() {
-            command.env("SHARDSCOPE_SECRET", file);
-        }
+        command.env("SHARDSCOPE_SECRET", self.addresses.secret.file());
         command
     }
 
@@ -89,6 +87,7 @@ impl Processes {
     /// # Errors
     /// If the system cannot start a process.
     pub fn start_all(&mut self) -> io::Result<()> {
+        crate::private::create_folder(&self.folder)?;
         let all: Vec<Endpoint> = self.addresses.all().map(|(process, _)| process).collect();
         all.into_iter().try_for_each(|process| self.start(process))
     }

@@ -1,42 +1,35 @@
-//! The secret that the processes of a cluster share, and the handshake with which both ends of a connection prove that
-//! they know it.
-//!
-//! Each side sends a random challenge, and answers with a keyed hash (HMAC-SHA-256) of both challenges. The secret
-//! itself is never sent, and a recorded proof is useless on another connection. The handshake only authenticates: later
-//! frames are neither encrypted nor protected against tampering.
+//! The secret that the processes of a cluster share. It is the key of their connections (`wire/cipher.rs`).
 
 use std::fmt;
+use std::io::{self, ErrorKind, Write};
 use std::path::{Path, PathBuf};
-use std::rc::Rc;
 
-use hmac::{Hmac, Mac};
-use sha2::Sha256;
+use etcetera::{BaseStrategy, choose_base_strategy};
+use sha2::{Digest, Sha256};
 use shardscope_io::read_at_most;
+use tempfile::NamedTempFile;
 use thiserror::Error;
+
+use crate::durable::sync_name;
+use crate::private;
 
 /// Minimum length of a secret: shorter ones can be guessed.
 const BYTES_MIN: usize = 16;
 /// Maximum size of its file.
 const BYTES_MAX: u64 = 1 << 20;
 
-/// Random bytes that each side chooses for each connection.
-pub(crate) type Challenge = [u8; 32];
-
-/// The role of a process in a handshake. It is part of the proof, so one side cannot send back the proof of the other.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Side {
-    /// The process that connects.
-    Initiator = 1,
-    /// The process that accepts the connection.
-    Responder = 2,
-}
-
 /// Why a secret cannot be used.
 #[derive(Debug, Error)]
 pub enum SecretError {
     /// The file cannot be read.
     #[error("cannot read the secret in {0}: {1}")]
-    File(PathBuf, std::io::Error),
+    File(PathBuf, io::Error),
+    /// The file cannot be created.
+    #[error("cannot keep a secret in {0}: {1}. Name another file with --secret")]
+    Create(PathBuf, io::Error),
+    /// The user has no configuration folder.
+    #[error("this account has no home folder for the secret: name a file with --secret")]
+    NoHome,
     /// The secret is too short.
     #[error(
         "the secret in {0} has fewer than {BYTES_MIN} characters: create one with `openssl rand -hex 32`"
@@ -44,96 +37,111 @@ pub enum SecretError {
     Short(PathBuf),
 }
 
-/// A secret and the file that it was read from. The default is an empty secret, which protects nothing.
-#[derive(Clone, Default)]
-pub struct Secret(Option<Rc<(PathBuf, Vec<u8>)>>);
+/// A secret and the file that it was read from.
+#[derive(Clone)]
+pub struct Secret {
+    file: PathBuf,
+    key: [u8; 32],
+}
 
 impl Secret {
-    /// Reads a secret from a file, without leading and trailing whitespace.
+    /// Reads a secret from a file, without leading and trailing whitespace. From then on, only the file's owner and group
+    /// can use it.
     ///
     /// # Errors
     /// If the file cannot be read or is larger than 1 MiB, or if the secret is too short.
     pub fn read(file: &Path) -> Result<Self, SecretError> {
         let bytes =
             read_at_most(file, BYTES_MAX).map_err(|e| SecretError::File(file.to_owned(), e))?;
-        let bytes = bytes.trim_ascii().to_vec();
-        if bytes.len() < BYTES_MIN {
+        let text = bytes.trim_ascii();
+        if text.len() < BYTES_MIN {
             return Err(SecretError::Short(file.to_owned()));
         }
-        Ok(Self(Some(Rc::new((file.to_owned(), bytes)))))
+        private::hide_from_strangers(file);
+        Ok(Self { file: file.to_owned(), key: Sha256::digest(text).into() })
     }
 
-    /// The file of the secret; `None` without a secret.
+    /// The default secret, which is in the user's configuration folder.
+    ///
+    /// # Errors
+    /// If there is no such folder. See also [`in_folder`](Self::in_folder).
+    pub fn of_user() -> Result<Self, SecretError> {
+        let folders = choose_base_strategy().map_err(|_| SecretError::NoHome)?;
+        Self::in_folder(&folders.config_dir().join("shardscope"))
+    }
+
+    /// Reads the file `secret` in `folder`, which becomes private. A missing file gets a random secret.
+    ///
+    /// # Errors
+    /// If the file cannot be created or read.
+    pub fn in_folder(folder: &Path) -> Result<Self, SecretError> {
+        let file = folder.join("secret");
+        let created = private::create_folder(folder)
+            .and_then(|()| if file.try_exists()? { Ok(()) } else { create(folder, &file) });
+        created.map_err(|error| SecretError::Create(file.clone(), error))?;
+        Self::read(&file)
+    }
+
+    /// The file of the secret.
     #[must_use]
-    pub fn file(&self) -> Option<&Path> {
-        self.0.as_deref().map(|(file, _)| &**file)
+    pub fn file(&self) -> &Path {
+        &self.file
     }
 
-    /// The proof of `side`, which sent the challenge `own` and received `others`.
-    pub(crate) fn proof(&self, side: Side, own: &Challenge, others: &Challenge) -> [u8; 32] {
-        self.hash(side, own, others).finalize().into_bytes().into()
-    }
-
-    /// Whether `proof` is the proof of `side`. Takes constant time, so that a proof cannot be guessed byte by byte.
-    pub(crate) fn is_proof(
-        &self,
-        proof: &[u8; 32],
-        side: Side,
-        own: &Challenge,
-        others: &Challenge,
-    ) -> bool {
-        self.hash(side, own, others).verify_slice(proof).is_ok()
-    }
-
-    fn hash(&self, side: Side, own: &Challenge, others: &Challenge) -> Hmac<Sha256> {
-        let key = self.0.as_deref().map_or(&[][..], |(_, bytes)| bytes);
-        let hash = Hmac::<Sha256>::new_from_slice(key).expect("HMAC takes keys of any length");
-        hash.chain_update([side as u8]).chain_update(own).chain_update(others)
+    pub(crate) fn key(&self) -> &[u8; 32] {
+        &self.key
     }
 }
 
-impl Side {
-    /// The opposite role.
-    pub(crate) fn other(self) -> Self {
-        match self {
-            Self::Initiator => Self::Responder,
-            Self::Responder => Self::Initiator,
-        }
+/// Several processes may start at once. Only the first one's file gets the name, and it is complete by then.
+fn create(folder: &Path, file: &Path) -> io::Result<()> {
+    let mut random = [0; 32];
+    getrandom::fill(&mut random).map_err(io::Error::other)?;
+    let mut new = NamedTempFile::with_prefix_in("unfinished-", folder)?;
+    writeln!(new, "{}", random.map(|byte| format!("{byte:02x}")).concat())?;
+    new.as_file().sync_all()?;
+    match new.persist_noclobber(file) {
+        Err(failed) if failed.error.kind() != ErrorKind::AlreadyExists => Err(failed.error),
+        _ => sync_name(file),
     }
 }
 
 /// Shows the file and not the secret, because this may end up in a log.
 impl fmt::Debug for Secret {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "Secret({:?})", self.file())
+        write!(f, "Secret({:?})", self.file)
     }
 }
 
 #[cfg(test)]
-mod tests {
+pub(crate) mod tests {
     use super::*;
 
-    fn secret(text: &str) -> Result<Secret, SecretError> {
+    fn read(text: &str) -> Result<Secret, SecretError> {
         let folder = tempfile::tempdir().expect("a temporary folder");
         let file = folder.path().join("secret");
         std::fs::write(&file, text).expect("a writable folder");
         Secret::read(&file)
     }
 
-    #[test]
-    fn a_proof_holds_for_one_secret_one_side_and_one_connection() {
-        let known = secret("0123456789abcdef\n").expect("it is long enough");
-        let same = secret("0123456789abcdef").expect("it is long enough");
-        let (own, others) = ([1; 32], [2; 32]);
-        let proof = known.proof(Side::Initiator, &own, &others);
-        assert!(same.is_proof(&proof, Side::Initiator, &own, &others));
-        assert!(!same.is_proof(&proof, Side::Responder, &own, &others), "sent back");
-        assert!(!same.is_proof(&proof, Side::Initiator, &own, &[3; 32]), "replayed");
-        assert!(!Secret::default().is_proof(&proof, Side::Initiator, &own, &others));
+    pub(crate) fn secret() -> Secret {
+        read("0123456789abcdef").expect("it is long enough")
     }
 
     #[test]
-    fn a_short_secret_is_rejected() {
-        assert!(matches!(secret("too short"), Err(SecretError::Short(_))));
+    fn a_secret_must_be_long_and_may_end_with_a_line_break() {
+        assert!(matches!(read("too short"), Err(SecretError::Short(_))));
+        assert_eq!(read("0123456789abcdef\r\n").expect("it is long enough").key, secret().key);
+    }
+
+    #[test]
+    fn processes_that_start_at_once_get_the_same_new_secret() {
+        let home = tempfile::tempdir().expect("a temporary folder");
+        let key_in = |name| Secret::in_folder(&home.path().join(name)).expect("it is writable").key;
+        let keys = std::thread::scope(|scope| {
+            [(); 8].map(|()| scope.spawn(|| key_in("one"))).map(|it| it.join().expect("no panic"))
+        });
+        assert_eq!(keys, [key_in("one"); 8]);
+        assert_ne!(key_in("other"), keys[0]);
     }
 }

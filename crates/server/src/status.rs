@@ -195,7 +195,11 @@ impl Health {
             !answers.contains_key(node)
                 || is_placement_ready && !is_halted && silent_nodes.contains(node)
         };
-        let not_responding = (1..=nodes).map(NodeId).filter(is_silent).collect();
+        let not_responding: Vec<_> = (1..=nodes).map(NodeId).filter(is_silent).collect();
+        let is_member = |node| shards.iter().any(|it| it.descriptor.member_on(node).is_some());
+        let unheard =
+            not_responding.iter().filter(|it| answers.contains_key(it) && is_member(**it));
+        problems.extend(unheard.map(|node| format!("placement does not hear from {node}")));
         let (states, drains) = Default::default();
         Self {
             identity,
@@ -296,6 +300,24 @@ async fn inspect(
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_member_that_only_placement_does_not_hear_is_a_problem() {
+        use shardscope_core::id::ReplicaId;
+        use shardscope_core::key::Member;
+        use shardscope_core::message::ShardLocation;
+
+        let members = vec![Member { replica: ReplicaId(1), node: NodeId(1), voter: true }];
+        let (range, epoch) = (KeyRange::inclusive(1, 9), Default::default());
+        let descriptor = Descriptor { shard: ShardId(0), range, epoch, members, joint: false };
+        let shards = vec![ShardLocation { descriptor, leader: None }];
+        let silent_nodes = vec![NodeId(1), NodeId(2)];
+        let listing = ClusterStatus { shards, silent_nodes, ..ClusterStatus::default() };
+        let all = [1, 2].map(|node| (Endpoint::Node(NodeId(node)), Default::default()));
+        let mut problems = Health::of(Some(listing), all.into(), 2).problems;
+        problems.retain(|it| it.starts_with("placement does not hear"));
+        assert_eq!(problems, ["placement does not hear from n1"]);
+    }
 
     #[test]
     fn shards_that_serve_the_same_keys_are_named() {

@@ -5,7 +5,6 @@
 
 mod checksum;
 mod files;
-mod folder;
 mod journal;
 mod medium;
 mod overlay;
@@ -39,11 +38,10 @@ use tokio::sync::Notify;
 use tracing::info;
 
 use crate::blocking::run_blocking;
+use crate::durable::{sync_ancestors, sync_name};
 use crate::frame::identity::Identity;
 use crate::host::RuntimeHandle;
 use files::Files;
-use folder::sync_ancestors;
-pub(crate) use folder::sync_name;
 use journal::Journal;
 use medium::FileMedium;
 use rows::LargeKeys;
@@ -178,7 +176,8 @@ impl Store {
     /// # Errors
     /// If the file is in use, belongs to another process or cannot be read.
     pub fn open(folder: &Path, own: &str) -> Result<Self, StoreError> {
-        fs::create_dir_all(folder).map_err(|e| StoreError::Folder(folder.to_owned(), e))?;
+        crate::private::create_folder(folder)
+            .map_err(|e| StoreError::Folder(folder.to_owned(), e))?;
         let path = folder.join(FILE_NAME);
         let error = |error| match error {
             redb::DatabaseError::DatabaseAlreadyOpen => StoreError::InUse(path.clone()),

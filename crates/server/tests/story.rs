@@ -11,6 +11,7 @@ mod flight;
 mod maintenance;
 mod merges;
 mod mistakes;
+mod privacy;
 mod restores;
 mod results;
 mod status;
@@ -298,18 +299,6 @@ fn a_node_serves_metrics_to_prometheus() {
         let text = cluster::http_get(&address, "/metrics").unwrap_or_default();
         text.contains(keys) && text.contains(sent) && text.ends_with("# EOF\n")
     });
-}
-
-/// Given a cluster with a secret: a command without the secret gets no data.
-#[test]
-fn a_client_without_the_secret_gets_no_answer() {
-    let cluster = Cluster::start();
-    cluster.wait_until("the cluster is ready", |status| status.leader("shard_a").is_some());
-    let mut command = cluster.processes.command();
-    let output = command.env_remove("SHARDSCOPE_SECRET").arg("status").output();
-    let output = output.expect("the program runs");
-    assert!(!output.status.success() && output.stdout.is_empty());
-    assert!(String::from_utf8_lossy(&output.stderr).contains("has a different secret"));
 }
 
 /// Changes the snapshot of a replica in the file of a node that was stopped, and so has no journal.

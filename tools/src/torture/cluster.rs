@@ -38,7 +38,7 @@ impl Cluster {
         let addresses = Addresses {
             nodes: (1..=NODES).map(host_port).collect::<Result<_, _>>()?,
             placement: host_port(0)?,
-            secret: Secret::default(),
+            secret: Secret::in_folder(folder.path())?,
         };
         let (mut processes, mut links) =
             (Processes::new(program.into(), data, addresses), BTreeMap::new());

@@ -263,7 +263,12 @@ async fn rearrange(end: Instant, mut rng: SwarmRng, addresses: &Addresses) -> Fa
             }
             0 | 1 => (AdminRequest::Transfer { shard, node: nodes[0] }, &mut counts.transfers),
             _ => (
-                AdminRequest::Move { shard, voters: nodes, learners: Vec::new() },
+                AdminRequest::Move {
+                    shard,
+                    voters: nodes,
+                    learners: Vec::new(),
+                    allows_fewer_voters: true,
+                },
                 &mut counts.moves,
             ),
         };

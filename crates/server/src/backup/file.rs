@@ -98,6 +98,12 @@ impl Writer {
         self.write([key.0.to_le_bytes(), value.to_le_bytes()].as_flattened())
     }
 
+    /// Starts again with an empty file.
+    pub(crate) fn discard(&mut self) -> Result<(), FileError> {
+        *self = Self::create(&self.path)?;
+        Ok(())
+    }
+
     /// Makes the file durable, and gives it its name.
     pub(crate) fn finish(mut self) -> Result<Durability, FileError> {
         self.write(&END.to_le_bytes())?;

@@ -44,8 +44,12 @@ pub(crate) async fn write(
                 .into(),
         );
     }
-    let coverage =
-        |it: &Salvaged| if it.is_complete { Coverage::Complete } else { Coverage::MayLackWrites };
+    // Such a copy may have acknowledged writes of its own, for any key.
+    let has_rival =
+        nodes.iter().filter_map(|node| node.find_old_copy(&history)).any(|it| it.may_have_run);
+    let coverage = |it: &Salvaged| {
+        if it.is_complete && !has_rival { Coverage::Complete } else { Coverage::MayLackWrites }
+    };
     let mut ranges: Ranges = salvaged.iter().map(|it| (it.range, coverage(it))).collect();
     ranges.extend(
         gaps(salvaged.iter().map(|it| it.range)).into_iter().map(|gap| (gap, Coverage::Missing)),

@@ -2,5 +2,7 @@
 
 pub(crate) mod file;
 pub(crate) mod folders;
+mod moment;
 pub(crate) mod online;
 pub(crate) mod publish;
+mod source;

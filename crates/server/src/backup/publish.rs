@@ -10,7 +10,7 @@ use std::path::Path;
 use tempfile::{NamedTempFile, PersistError};
 
 use super::file::FileError;
-use crate::store::sync_name;
+use crate::durable::sync_name;
 
 /// The calls that differ between file systems.
 pub(super) struct Mount {

@@ -25,29 +25,35 @@ pub struct BackupArgs {
     file: PathBuf,
     /// Read the folders of stopped nodes instead, and change none of them
     ///
-    /// No majority is needed. The command copies the most advanced replica of each range, and says which ranges may
-    /// lack writes or are missing. The folder of a whole cluster stands for those of its nodes.
+    /// The command copies the most advanced replica of each range. It fails if a range is missing or may lack
+    /// acknowledged writes. The folder of a whole cluster stands for those of its nodes.
     #[arg(long, value_name = "FOLDER", num_args = 1..)]
     from_folders: Vec<PathBuf>,
+    /// With --from-folders: save what is left, even if acknowledged writes are missing
+    #[arg(long, requires = "from_folders")]
+    accept_loss: bool,
 }
 
 /// The arguments of `create`.
 #[derive(Args)]
 pub struct CreateArgs {
     /// A new folder, which gets a subfolder for placement and one for each of the first nodes
-    pub(super) folder: PathBuf,
+    folder: PathBuf,
     /// The number of replicas of each shard; they are placed on n1, n2 and so on
     #[arg(long, default_value_t = 3, value_parser = value_parser!(u16).range(1..=9))]
-    pub(super) voters: u16,
+    voters: u16,
     /// Spread the shards over this many nodes [default: as many as --voters]
     #[arg(long, value_parser = value_parser!(u16).range(1..=1_000))]
-    pub(super) nodes: Option<u16>,
+    nodes: Option<u16>,
     /// The number of shards, which divide the keys equally
     #[arg(long, default_value_t = 1, value_parser = value_parser!(u16).range(1..))]
-    pub(super) shards: u16,
+    shards: u16,
     /// Begin with the shards, keys and values of this backup. The cluster refuses all folders of the earlier one
     #[arg(long, value_name = "FILE", conflicts_with = "shards")]
-    pub(super) from: Option<PathBuf>,
+    from: Option<PathBuf>,
+    /// With --from: restore a backup even if it lacks acknowledged writes
+    #[arg(long, requires = "from")]
+    accept_loss: bool,
 }
 
 impl BackupArgs {
@@ -68,13 +74,15 @@ impl BackupArgs {
                 }
             } => ranges?,
         };
+        let advice =
+            "no backup was written. Name more folders, or add --accept-loss to save what is left";
+        check_losses(&ranges, self.accept_loss, advice)?;
         let pairs = writer.pairs;
         if writer.finish()? == Durability::Unknown {
             eprintln!(
                 "warning: this file system cannot flush the backup, so a power loss may undo it"
             );
         }
-        warn_of_losses(&ranges);
         println!("Saved {} in {}.", keys(pairs), self.file.display());
         Ok(())
     }
@@ -82,7 +90,7 @@ impl BackupArgs {
 
 impl CreateArgs {
     pub(super) async fn run(self, addresses: &Addresses) -> Result<(), Box<dyn Error>> {
-        let Self { folder, voters, nodes, shards, from } = self;
+        let Self { folder, voters, nodes, shards, from, accept_loss } = self;
         if let Some(nodes) = nodes.filter(|nodes| *nodes > addresses.node_count()) {
             return Err(format!(
                 "--peers has no address for n{nodes}: it lists {} nodes",
@@ -112,9 +120,10 @@ impl CreateArgs {
             None => (empty_shards(shards, ALL_KEYS), String::new()),
             Some(path) => {
                 let (ranges, shards) = file::read(&path)?;
-                warn_of_losses(&ranges);
+                let advice = "no cluster was created. Add --accept-loss to restore what is left";
+                check_losses(&ranges, accept_loss, advice)?;
                 let pairs = shards.iter().map(|shard| shard.data.len() as u64).sum();
-                (shards, format!(" with {}", keys(pairs)))
+                (shards, format!(" with {} and {voters} voters for each shard", keys(pairs)))
             }
         };
         tokio::select! {
@@ -136,12 +145,14 @@ async fn show(progress: &Progress) -> Infallible {
         tokio::time::sleep(PROGRESS_INTERVAL).await;
         match progress.get() {
             now if now == before => eprintln!("waiting for the cluster after {}", keys(now.0)),
-            (saved, expected) => eprintln!("{saved} of about {}", keys(expected.max(saved))),
+            (saved, total) => eprintln!("{saved} of {}", keys(total)),
         }
     }
 }
 
-fn warn_of_losses(ranges: &Ranges) {
+/// Names the ranges that are incomplete. If there are any, it fails with `advice`, unless the loss is accepted.
+fn check_losses(ranges: &Ranges, is_accepted: bool, advice: &str) -> Result<(), String> {
+    let level = if is_accepted { "warning" } else { "error" };
     for alike in ranges.chunk_by(|one, next| one.1 == next.1) {
         let loss = match alike[0].1 {
             Coverage::Complete => continue,
@@ -151,11 +162,13 @@ fn warn_of_losses(ranges: &Ranges) {
             Coverage::Missing => "are missing: the backup was made without any of their replicas",
         };
         eprintln!(
-            "warning: keys {} to {} {loss}",
+            "{level}: keys {} to {} {loss}",
             alike[0].0.start,
             alike[alike.len() - 1].0.last()
         );
     }
+    let is_complete = ranges.iter().all(|(_, coverage)| *coverage == Coverage::Complete);
+    if is_complete || is_accepted { Ok(()) } else { Err(advice.into()) }
 }
 
 fn keys(count: u64) -> String {

@@ -8,7 +8,7 @@ use shardscope_core::id::{NodeId, ShardId};
 use shardscope_core::key::{Descriptor, Key};
 use shardscope_core::message::ShardLocation;
 use shardscope_core::placement::Layout;
-use shardscope_io::{eprintln, println};
+use shardscope_io::println;
 use tokio::time::{Instant, sleep, timeout};
 
 use super::ticket::Ticket;
@@ -62,6 +62,9 @@ pub enum ChangeCommand {
         /// The nodes that get a replica without a vote: `1,2`
         #[arg(long, value_name = "NODES", value_delimiter = ',', value_parser = parse::node)]
         learners: Vec<NodeId>,
+        /// Allow so few voters that the shard survives fewer failures than now
+        #[arg(long)]
+        fewer_voters: bool,
         /// Whether to wait.
         #[command(flatten)]
         wait: Wait,
@@ -98,7 +101,7 @@ pub enum ChangeCommand {
 }
 
 /// Whether a command waits for its result.
-#[derive(Args, Clone, Copy, Default)]
+#[derive(Args, Clone, Copy)]
 pub struct Wait {
     /// Wait for the result, for at most this many seconds (120 if left out); fail unless the change is complete
     #[arg(long, value_name = "SECONDS", num_args = 0..=1, require_equals = true, default_missing_value = "120")]
@@ -120,9 +123,13 @@ impl ChangeCommand {
             Self::Merge { shard, neighbour: with, wait } => {
                 (AdminRequest::Merge { shard, with }, wait)
             }
-            Self::Move { shard, nodes: voters, learners, wait } => {
-                (AdminRequest::Move { shard, voters, learners }, wait)
-            }
+            Self::Move {
+                shard,
+                nodes: voters,
+                learners,
+                fewer_voters: allows_fewer_voters,
+                wait,
+            } => (AdminRequest::Move { shard, voters, learners, allows_fewer_voters }, wait),
             Self::Drain { node, wait } => return drain::drain(addresses, node, wait.wait).await,
             Self::Undrain { node } => return drain::undrain(addresses, node).await,
             Self::Transfer { shard, node, wait } => (AdminRequest::Transfer { shard, node }, wait),
@@ -131,24 +138,13 @@ impl ChangeCommand {
     }
 }
 
-pub(super) async fn run(
+async fn run(
     addresses: &Addresses,
     request: AdminRequest,
     Wait { wait }: Wait,
 ) -> Result<(), Box<dyn Error>> {
     let before = list(addresses).await?;
     let (ticket, child) = Ticket::submit(addresses, request.clone()).await?;
-    if let Some((shard, from, to)) =
-        voter_counts(&request, &before).filter(|(_, from, to)| to < from)
-    {
-        let survived = match (to - 1) / 2 {
-            0 => "any one of their nodes".into(),
-            spare => format!("{} of their nodes", spare + 1),
-        };
-        eprintln!(
-            "warning: the keys of {shard} go from {from} voters to {to}, and become unavailable without {survived}"
-        );
-    }
     match (wait, &request, child) {
         (Some(seconds), ..) => {
             println!("{}", wait_for(addresses, &request, ticket, &before, seconds).await?);
@@ -189,12 +185,6 @@ fn in_order(status: &ClusterStatus, one: ShardId, other: ShardId) -> Option<[&De
     let mut both = [&find(status, one)?.descriptor, &find(status, other)?.descriptor];
     both.sort_by_key(|shard| shard.range);
     Some(both)
-}
-
-/// The shard whose keys get other voters, and their number before and after.
-fn voter_counts(request: &AdminRequest, status: &ClusterStatus) -> Option<(ShardId, usize, usize)> {
-    let AdminRequest::Move { shard, ref voters, .. } = *request else { return None };
-    Some((shard, Layout::of(&find(status, shard)?.descriptor).voters.len(), voters.len()))
 }
 
 /// Returns the sentence that says what was done, or why not.
@@ -281,7 +271,7 @@ fn result_of(request: &AdminRequest, status: &ClusterStatus) -> Option<String> {
         AdminRequest::Merge { shard, with } => {
             find(status, shard).xor(find(status, with)).map(|it| holds(&it.descriptor))
         }
-        AdminRequest::Move { shard, ref voters, ref learners } => {
+        AdminRequest::Move { shard, ref voters, ref learners, .. } => {
             let now = Layout::of(&find(status, shard)?.descriptor);
             let is_same = |one: &[NodeId], other: &[NodeId]| {
                 one.len() == other.len() && one.iter().all(|it| other.contains(it))

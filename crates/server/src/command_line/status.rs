@@ -28,10 +28,10 @@ const COMMANDS_SHOWN: usize = 5;
 pub struct StatusArgs {
     /// Print JSON
     #[arg(long)]
-    pub(super) json: bool,
+    json: bool,
     /// Wait until nothing is wrong, for at most this many seconds (120 if left out)
     #[arg(long, value_name = "SECONDS", num_args = 0..=1, default_missing_value = "120")]
-    pub(super) wait: Option<u32>,
+    wait: Option<u32>,
 }
 
 impl StatusArgs {

@@ -27,6 +27,8 @@ pub enum AdminRequest {
         voters: Vec<NodeId>,
         /// The nodes that get a replica without a vote.
         learners: Vec<NodeId>,
+        /// Whether the shard may survive fewer failures afterwards.
+        allows_fewer_voters: bool,
     },
     /// Transfers the leadership of a shard.
     Transfer {
@@ -166,4 +168,16 @@ pub enum AdminError {
     /// The node is out of service.
     #[error("{0} is out of service: run `undrain {0}` first")]
     Draining(NodeId),
+    /// The shard would survive fewer failures after the move.
+    #[error(
+        "{shard} would go from {before} voters to {after}, and survive fewer failures. A move deletes the replicas on all nodes that it does not name; to change only the leader, use `transfer`. If you want fewer voters, add --fewer-voters"
+    )]
+    FewerVoters {
+        /// The shard to move.
+        shard: ShardId,
+        /// How many voters it has, or is getting.
+        before: usize,
+        /// How many the request names.
+        after: usize,
+    },
 }

@@ -1,10 +1,12 @@
 //! The format of everything that processes send each other over TCP.
 //!
-//! A frame is a length of four bytes, a version byte and a [`Frame`] in postcard's format.
+//! A frame is a length of four bytes, a version byte and a [`Frame`] in postcard's format. `wire/cipher.rs` encrypts
+//! the stream of frames.
 //!
 //! An invalid frame closes its connection, and has no other effect.
 
 pub mod admin;
+pub(crate) mod backup;
 pub(crate) mod identity;
 pub(crate) mod inspection;
 pub mod watch;
@@ -23,11 +25,11 @@ use thiserror::Error;
 use tokio_util::codec::LengthDelimitedCodec;
 
 use self::admin::{AdminError, AdminRequest, AdminResponse};
+use self::backup::{BackupRequest, BackupResponse};
 use self::identity::Identity;
 use self::inspection::Inspection;
 use self::watch::{WatchCursor, WatchUpdate};
 use crate::pieces;
-use crate::secret::Challenge;
 
 /// The protocol version. Processes of different versions refuse each other.
 pub const VERSION: u8 = 12;
@@ -42,10 +44,6 @@ pub(crate) const MOVABLE_KEYS_MAX: u64 = 2_500_000;
 /// What a process sends. The order of the variants is part of the format.
 #[derive(Debug, Serialize, Deserialize)]
 pub enum Frame {
-    /// The first frame in both directions. The other side answers with [`Proof`](Self::Proof).
-    Challenge(Challenge),
-    /// Proves that the sender knows the secret.
-    Proof([u8; 32]),
     /// Opens a connection that carries messages of the layer.
     Hello {
         /// The process that connects.
@@ -85,6 +83,12 @@ pub enum Frame {
     Inspection(Endpoint, Box<Inspection>),
     /// Nodes and placement send this after [`Identity`](Self::Identity), to compare their histories.
     Greeting(Greeting),
+    /// Opens the connection of a backup to a node.
+    Backup,
+    /// A request on that connection.
+    BackupRequest(BackupRequest),
+    /// What the node sends on it.
+    BackupResponse(BackupResponse),
 }
 
 /// Why bytes are not a valid frame, or why a frame cannot be sent.
@@ -157,9 +161,6 @@ impl Frame {
         }
     }
 }
-
-/// Maximum length of a frame before the other side has proven that it knows the secret.
-pub(crate) const HANDSHAKE_FRAME_BYTES_MAX: usize = 64;
 
 /// Adds the length to frames that are sent, and splits received bytes into frames.
 #[must_use]

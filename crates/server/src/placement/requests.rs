@@ -66,8 +66,15 @@ impl AdminHandler {
                     shards.find(|it| it.range.contains(key)).ok_or(AdminError::NoSuchKey(key))?;
                 OperatorRequest::Split(holder.shard, key)
             }
-            AdminRequest::Move { shard, voters, learners } => {
-                OperatorRequest::Move(shard, Layout { voters, learners })
+            AdminRequest::Move { shard, voters, learners, allows_fewer_voters } => {
+                let after = voters.len();
+                let request = OperatorRequest::Move(shard, Layout { voters, learners });
+                self.placement.check(&request).map_err(|it| self.explain(it))?;
+                let before = self.wanted_voters(shard);
+                if resilience(after) < resilience(before) && !allows_fewer_voters {
+                    return Err(AdminError::FewerVoters { shard, before, after });
+                }
+                request
             }
             AdminRequest::Merge { shard, with } => self.merge([shard, with]).await?,
             AdminRequest::Transfer { shard, node } => OperatorRequest::Transfer(shard, node),
@@ -83,6 +90,15 @@ impl AdminHandler {
         // An empty batch becomes durable after the change: an accepted request survives a crash.
         self.disk.write_durable(Default::default()).await;
         Ok(AdminResponse::Started { ticket, child })
+    }
+
+    /// The number of voters in the shard's target. During a move or a repair, the shard itself has more or fewer.
+    fn wanted_voters(&self, shard: ShardId) -> usize {
+        let current = || {
+            let mut all = self.placement.shards().into_iter().map(|it| it.descriptor);
+            all.find(|it| it.shard == shard).map_or(0, |it| Layout::of(&it).voters.len())
+        };
+        self.placement.target(shard).map_or_else(current, |target| target.voters.len())
     }
 
     fn progress(&self, shard: ShardId) -> AdminResponse {
@@ -144,4 +160,9 @@ impl AdminHandler {
             R::Merge(error) => error.into(),
         }
     }
+}
+
+/// How many of these voters can fail while the shard serves, and whether a second copy of its data exists.
+fn resilience(voters: usize) -> (usize, bool) {
+    (voters.saturating_sub(1) / 2, voters > 1)
 }

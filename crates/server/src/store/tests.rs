@@ -318,7 +318,7 @@ fn the_whole_path_to_a_new_file_is_flushed() -> Result<(), StoreError> {
     let root = tempfile::tempdir().expect("a temporary folder");
     let path = root.path().canonicalize().expect("the folder exists").join("data/n1");
     Store::open(&path, "n1")?;
-    let synced = folder::SYNCED.take();
+    let synced = crate::durable::SYNCED.take();
     assert!(path.ancestors().take(3).all(|it| synced.contains(&it.to_owned())), "{synced:?}");
     Ok(())
 }

@@ -1,12 +1,13 @@
-//! One authenticated TCP connection that carries frames in both directions.
+//! One encrypted TCP connection that carries frames in both directions.
 
 use std::convert::Infallible;
 use std::io;
+use std::path::PathBuf;
 use std::pin::Pin;
 use std::task::{Context, Poll};
 use std::time::Duration;
 
-use bytes::Bytes;
+use bytes::{Bytes, BytesMut};
 use futures::{SinkExt, StreamExt};
 use shardscope_core::guard::Greeting;
 use shardscope_core::traffic::Endpoint;
@@ -17,16 +18,17 @@ use tokio::net::TcpStream;
 use tokio::net::tcp::{OwnedReadHalf, OwnedWriteHalf};
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::{Instant, timeout, timeout_at};
-use tokio_util::codec::{FramedRead, FramedWrite, LengthDelimitedCodec};
+use tokio_util::codec::{Encoder, FramedRead, FramedWrite};
 
 use super::AdminCall;
+use super::cipher::{Cipher, RECORD_CONTENT_MAX, Side};
 use super::outbox::Outbox;
 use super::parts::{Arrivals, Departures};
 use crate::addresses::HostPort;
 use crate::frame::admin::AdminRequest;
 use crate::frame::identity::Identity;
-use crate::frame::{FRAME_BYTES_MAX, Frame, FrameError, HANDSHAKE_FRAME_BYTES_MAX, codec};
-use crate::secret::{Challenge, Secret, Side};
+use crate::frame::{Frame, FrameError, codec};
+use crate::secret::Secret;
 
 /// How often an idle connection sends a heartbeat.
 const HEARTBEAT_INTERVAL: Duration = Duration::from_secs(1);
@@ -78,9 +80,12 @@ pub enum CloseReason {
     /// The other process has opened a newer connection.
     #[error("a newer connection replaced this one")]
     Replaced,
-    /// The other process did not prove that it knows the secret.
-    #[error("the other process has a different secret: give both the same `--secret` file")]
-    WrongSecret,
+    /// The other process does not know the secret in this file.
+    #[error("the other process has a different secret than {0}: give both the same file")]
+    WrongSecret(PathBuf),
+    /// Bytes were changed on their way.
+    #[error("received bytes that the other process has not sent")]
+    Altered,
     /// The connection served one request, which has been answered.
     #[error("the request has been answered")]
     Answered,
@@ -107,7 +112,7 @@ impl CloseReason {
     pub(crate) fn is_permanent(&self) -> bool {
         matches!(
             self,
-            Self::WrongSecret
+            Self::WrongSecret(_)
                 | Self::OtherCluster { .. }
                 | Self::InvalidFrame(FrameError::Version(_))
         )
@@ -115,17 +120,18 @@ impl CloseReason {
 
     /// Whether an operator has to correct something.
     pub(super) fn is_refusal(&self) -> bool {
-        self.is_permanent() || matches!(self, Self::Forbidden { .. })
+        self.is_permanent() || matches!(self, Self::Forbidden { .. } | Self::Altered)
     }
 }
 
 /// A connection whose other end has proven that it knows the secret.
 pub(crate) struct Connection {
     frames: Frames,
-    sink: FramedWrite<OwnedWriteHalf, LengthDelimitedCodec>,
+    sink: Sink,
 }
 
-type Frames = FramedRead<WatchedReader, LengthDelimitedCodec>;
+type Frames = FramedRead<WatchedReader, Cipher>;
+type Sink = FramedWrite<OwnedWriteHalf, Cipher>;
 
 /// Remembers when the last bytes arrived. A frame can take many seconds on a slow link.
 struct WatchedReader {
@@ -158,35 +164,21 @@ impl Connection {
 
     /// Runs the handshake over `stream`.
     pub(super) async fn authenticate(
-        stream: TcpStream,
+        mut stream: TcpStream,
         secret: &Secret,
         side: Side,
     ) -> Result<Self, CloseReason> {
         // Otherwise TCP may hold back a small frame until the previous one is acknowledged. Failure only costs time.
         drop(stream.set_nodelay(true));
         drop(SockRef::from(&stream).set_send_buffer_size(SEND_BUFFER_BYTES));
+        let cipher = timeout(READ_TIMEOUT, Cipher::negotiate(&mut stream, secret, side)).await;
+        let cipher = cipher.map_err(|_| CloseReason::TimedOut)??;
         let (stream, write) = stream.into_split();
         let read = WatchedReader { stream, last_read: Instant::now() };
-        let (frames, sink) = (FramedRead::new(read, codec()), FramedWrite::new(write, codec()));
-        let mut connection = Self { frames, sink };
-        connection.frames.decoder_mut().set_max_frame_length(HANDSHAKE_FRAME_BYTES_MAX);
-        connection.exchange_proofs(secret, side).await?;
-        connection.frames.decoder_mut().set_max_frame_length(FRAME_BYTES_MAX);
-        Ok(connection)
-    }
-
-    async fn exchange_proofs(&mut self, secret: &Secret, side: Side) -> Result<(), CloseReason> {
-        let mut own = Challenge::default();
-        getrandom::fill(&mut own).map_err(io::Error::other)?;
-        // Both ends send first, so that each can name the version of the other if they differ.
-        self.send(&Frame::Challenge(own)).await?;
-        let others = self.receive().await?;
-        let Frame::Challenge(others) = others else { return Err(CloseReason::UnexpectedFrame) };
-        self.send(&Frame::Proof(secret.proof(side, &own, &others))).await?;
-        match self.receive().await? {
-            Frame::Proof(proof) if secret.is_proof(&proof, side.other(), &others, &own) => Ok(()),
-            _ => Err(CloseReason::WrongSecret),
-        }
+        Ok(Self {
+            frames: FramedRead::new(read, cipher.clone()),
+            sink: FramedWrite::new(write, cipher),
+        })
     }
 
     /// Tells the other process the own identity, and returns that of the other one.
@@ -215,7 +207,9 @@ impl Connection {
 
     /// Sends a frame.
     pub(crate) async fn send(&mut self, frame: &Frame) -> Result<(), CloseReason> {
-        let sent = timeout(WRITE_TIMEOUT, self.sink.send(frame.to_bytes()?)).await;
+        let mut bytes = BytesMut::new();
+        codec().encode(frame.to_bytes()?, &mut bytes)?;
+        let sent = timeout(WRITE_TIMEOUT, self.sink.send(bytes)).await;
         Ok(sent.map_err(|_| CloseReason::Stalled)??)
     }
 
@@ -289,16 +283,17 @@ async fn receive_all(
     }
 }
 
-async fn send_all(
-    mut sink: FramedWrite<OwnedWriteHalf, LengthDelimitedCodec>,
-    outbox: &Outbox,
-) -> Result<Infallible, CloseReason> {
-    let mut departures = Departures::new(outbox);
+async fn send_all(mut sink: Sink, outbox: &Outbox) -> Result<Infallible, CloseReason> {
+    let (mut departures, mut lengths, mut batch) =
+        (Departures::new(outbox), codec(), BytesMut::new());
     loop {
         while let Some(frame) = departures.next()? {
-            sink.feed(frame).await?;
+            Encoder::<Bytes>::encode(&mut lengths, frame, &mut batch)?;
+            if batch.len() >= RECORD_CONTENT_MAX {
+                sink.feed(batch.split()).await?;
+            }
         }
-        SinkExt::<Bytes>::flush(&mut sink).await?;
+        sink.send(batch.split()).await?;
         if timeout(HEARTBEAT_INTERVAL, departures.wait()).await.is_err() {
             outbox.push(Frame::Heartbeat.to_bytes()?);
         }
@@ -327,7 +322,7 @@ mod tests {
             let target = listener.local_addr().expect("it is bound");
             let link = SlowLink::start(([127, 0, 0, 1], 0).into(), target).expect("a free port");
             link.limit(NonZeroU64::new(2_500_000), None);
-            let secret = Secret::default();
+            let secret = crate::secret::tests::secret();
             let server = secret.clone();
             let accepted = spawn_local(async move {
                 let (stream, _) = listener.accept().await.expect("a connection");

@@ -6,6 +6,7 @@
 //! layer expects this, and its requests time out.
 
 mod admission;
+mod cipher;
 mod client_calls;
 mod connection;
 mod history_check;
@@ -21,6 +22,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 use std::time::Duration;
 
+use futures::future::LocalBoxFuture;
 use shardscope_core::guard::{Greeter, HistoryOwner};
 use shardscope_core::message::Message;
 use shardscope_core::network::{CallId, Envelope, Payload, RequestHandler, Wire};
@@ -34,10 +36,12 @@ use crate::addresses::{Addresses, HostPort};
 use crate::blocking::run_blocking;
 use crate::frame::Frame;
 use crate::frame::admin::{AdminError, AdminRequest, AdminResponse};
+use crate::frame::identity::Identity;
 use crate::frame::inspection::Inspection;
 pub use crate::frame::watch::SentTotals;
-use crate::secret::{Secret, Side};
+use crate::secret::Secret;
 pub(crate) use admission::Admission;
+use cipher::Side;
 pub use connection::CloseReason;
 pub(crate) use connection::{Connection, WRITE_TIMEOUT};
 use history_check::{Clearance, HistoryCheck};
@@ -85,6 +89,10 @@ type AbandonCall = Rc<dyn Fn(CallId)>;
 /// Sees each message that the process sends or receives. It must not send any.
 type MessageObserver = Box<dyn Fn(&Envelope<Message>)>;
 
+/// Serves the connection of a backup, for a node of this cluster.
+pub(crate) type BackupService =
+    Rc<dyn Fn(Connection, Identity) -> LocalBoxFuture<'static, CloseReason>>;
+
 /// A request that placement has received and not answered yet.
 pub(crate) struct AdminCall {
     pub(crate) request: AdminRequest,
@@ -103,6 +111,8 @@ pub(crate) struct Services {
     pub(crate) serves_clients: Rc<dyn Fn() -> bool>,
     /// Receives administrative requests; `Some` only in placement's process.
     pub(crate) admin: Option<mpsc::Sender<AdminCall>>,
+    /// Serves a backup; `Some` only in a node's process.
+    pub(crate) backup: Option<BackupService>,
     /// `Some` if clients may cut the links of this process, and slow its disk.
     pub(crate) breakable: Option<Rc<Cell<Duration>>>,
 }
@@ -342,7 +352,7 @@ impl TcpWire {
 
     /// Serves an incoming connection. Its first frame says what it is for.
     async fn serve(&self, mut connection: Connection, services: Services) -> CloseReason {
-        let Services { watch, inspect, serves_clients, admin, breakable } = services;
+        let Services { watch, inspect, serves_clients, admin, backup, breakable } = services;
         match (connection.receive().await, admin) {
             (Err(reason), _) => reason,
             (Ok(Frame::Hello { from, .. }), _) if is_client(from) && !serves_clients() => {
@@ -372,6 +382,9 @@ impl TcpWire {
                 let identity = self.admission().identity();
                 let inspection = Box::new(Inspection { identity, ..inspect() });
                 connection.reply(&Frame::Inspection(self.0.own, inspection)).await
+            }
+            (Ok(Frame::Backup), _) if let Some(serve) = backup => {
+                serve(connection, self.admission().identity()).await
             }
             (Ok(Frame::CutLinks(cut_off)), _) if breakable.is_some() => {
                 self.0.cut_off.replace(cut_off);

@@ -14,8 +14,7 @@ use tokio::task::LocalSet;
 
 use super::*;
 use crate::frame::VERSION;
-use crate::frame::identity::Identity;
-use crate::secret::Side;
+use crate::secret::tests::secret;
 use crate::watch::{ProcessStatus, WatchCursor};
 
 const N1: Endpoint = Endpoint::Node(NodeId(1));
@@ -44,7 +43,7 @@ fn the_error_names_the_version_of_the_other_process() {
             let mut old = TcpStream::connect(address.as_str()).await.expect("it listens");
             let (stream, _) = listener.accept().await.expect("a connection");
             old.write_all(&greeting(3)).await.expect("it is connected");
-            let connection = Connection::authenticate(stream, &Secret::default(), side).await;
+            let connection = Connection::authenticate(stream, &secret(), side).await;
             let reason = connection.err().expect("the versions differ");
             assert!(reason.is_permanent());
             let expected =
@@ -54,7 +53,7 @@ fn the_error_names_the_version_of_the_other_process() {
     });
 }
 
-/// The first frame of a process: its length, the version, the kind of frame, and a challenge.
+/// The first frame of an older process: its length, the version, the kind of frame, and a challenge.
 fn greeting(version: u8) -> Vec<u8> {
     [&[0, 0, 0, 34, version, 0][..], &[7; 32]].concat()
 }
@@ -65,7 +64,7 @@ async fn start_node() -> (HostPort, Rc<RefCell<Vec<Message>>>) {
     let keep = Rc::clone(&received);
     let wire = TcpWire::new(N1, Rc::new(move |envelope| keep.borrow_mut().push(envelope.payload)));
     let (listener, address) = listener().await;
-    spawn_local(wire.listen(listener, Secret::default(), services()));
+    spawn_local(wire.listen(listener, secret(), services()));
     (address, received)
 }
 
@@ -73,13 +72,12 @@ fn services() -> Services {
     let status = || ProcessStatus::Placement { note: String::new(), unsettled: Vec::new() };
     let watch = WatchSource::new(Trace::observed(), status).expect("random numbers");
     let (inspect, serves_clients) = (Rc::new(Inspection::default), Rc::new(|| true));
-    Services { watch, inspect, serves_clients, admin: None, breakable: None }
+    Services { watch, inspect, serves_clients, admin: None, backup: None, breakable: None }
 }
 
 /// Connects to the node, sends `frames`, and waits until the node closes the connection.
 async fn send_until_closed(address: &HostPort, frames: &[Frame]) {
-    let mut connection =
-        Connection::connect(address, &Secret::default()).await.expect("it listens");
+    let mut connection = Connection::connect(address, &secret()).await.expect("it listens");
     for frame in frames {
         // Fails if the node has already closed the connection.
         drop(connection.send(frame).await);
@@ -127,14 +125,14 @@ fn a_large_snapshot_is_encoded_on_another_thread() {
     block_on(async {
         let (first, second, placement) = (listener().await, listener().await, listener().await);
         let nodes = vec![first.1, second.1];
-        let addresses = Addresses { nodes, placement: placement.1, secret: Secret::default() };
+        let addresses = Addresses { nodes, placement: placement.1, secret: secret() };
         let (sender, mut arrived) = mpsc::unbounded_channel();
         let port = Rc::new(move |envelope: Envelope<Message>| drop(sender.send(envelope.payload)));
         let n2 = Endpoint::Node(NodeId(2));
         let (from, to) = (TcpWire::new(N1, Rc::new(|_| {})), TcpWire::new(n2, port));
         from.connect(&addresses);
         to.connect(&addresses);
-        spawn_local(to.listen(second.0, Secret::default(), services()));
+        spawn_local(to.listen(second.0, secret(), services()));
 
         let mut state =
             ShardState::empty(ShardId(1), KeyRange::inclusive(0, 9_999), Epoch::default());

@@ -1,11 +1,12 @@
 //! The commands `backup` and `create --from`.
 
+mod moments;
+
 use std::fs;
 use std::io::{BufRead, BufReader};
 use std::path::Path;
 use std::process::Stdio;
 
-use shardscope_server::node::NodeConfig;
 use shardscope_server::store::Store;
 
 use crate::cluster::folders::pairs_in;
@@ -39,9 +40,8 @@ fn restored(file: &str, voters: &str) -> Cluster {
 }
 
 /// Clients write, and the last shard is split and merged for as long as the backup takes.
-fn back_up_under_load(keys: u64, capacity: u32) {
+fn back_up_under_load(keys: u64) {
     let mut cluster = filled(keys);
-    cluster.processes.set_node_config(NodeConfig { capacity, ..NodeConfig::default() });
     cluster.processes.start_all().expect("the processes start");
     cluster.run(&["status", "--wait"]);
     let counters = Counters::start(cluster.processes.addresses(), COUNTERS);
@@ -69,16 +69,15 @@ fn back_up_under_load(keys: u64, capacity: u32) {
     }
 }
 
-/// The limited capacity makes the backup take some seconds.
 #[test]
 fn a_backup_under_load_has_every_acknowledged_write() {
-    back_up_under_load(10_000, 40);
+    back_up_under_load(20_000);
 }
 
 #[test]
 #[ignore = "long: runs with `cargo xtask test --all`"]
 fn a_backup_of_ten_million_keys_needs_little_memory() {
-    back_up_under_load(10_000_000, 0);
+    back_up_under_load(10_000_000);
 }
 
 #[test]
@@ -119,17 +118,25 @@ fn a_shard_comes_back_from_its_last_replica() {
     assert!(cluster.refusal(&["backup", &one, "--from-folders", &n3]).contains("in use"));
     cluster.processes.kill_all();
 
+    let new = cluster.path("new");
     for (file, folder, count) in [(&all, &data, 1), (&one, &n3, 2)] {
-        let output =
-            cluster.processes.command().args(["backup", file, "--from-folders", folder]).output();
-        let text = String::from_utf8(output.expect("it runs").stderr).expect("it is text");
-        let warnings = text.lines().filter_map(|line| line.split(": ").nth(1));
         let expected =
             ["keys 0 to 499 may lack writes", "keys 500 to 18446744073709551614 are missing"];
-        assert!(warnings.eq(expected.into_iter().take(count)), "{text}");
+        let names_losses = |text: &str| {
+            let losses = text.lines().filter_map(|line| line.split(": ").nth(1));
+            losses.filter(|it| it.starts_with("keys")).eq(expected.into_iter().take(count))
+        };
+        let backup = ["backup", file, "--from-folders", folder];
+        let refusal = cluster.refusal(&backup);
+        assert!(names_losses(&refusal) && !Path::new(file).exists(), "{refusal}");
+        cluster.run(&[&backup[..], &["--accept-loss"]].concat());
+        let refusal = cluster.refusal(&["create", &new, "--from", file]);
+        assert!(names_losses(&refusal) && !Path::new(&new).exists(), "{refusal}");
     }
     assert_eq!(pairs_in(&one), [(1, 1)].into());
-    assert_eq!(restored(&all, "3").scan(), [(1, 1), (600, 6)]);
+    let mut rescued = Cluster::create(PROGRAM, &["--from", &all, "--accept-loss"]);
+    rescued.processes.start_all().expect("the processes start");
+    assert_eq!(rescued.scan(), [(1, 1), (600, 6)]);
 }
 
 /// A node with a new disk can be killed after any step of its first start.

@@ -192,12 +192,10 @@ pub(crate) fn run_clients<T: Send + 'static, F: Future<Output = T>>(
     addresses: &Addresses,
     work: impl FnOnce(Addresses) -> F + Send + 'static,
 ) -> JoinHandle<T> {
-    let Addresses { nodes, placement, secret } = addresses.clone();
-    let secret = secret.file().expect("the cluster has a secret").to_owned();
+    let addresses = addresses.clone();
     std::thread::spawn(move || {
-        let secret = Secret::read(&secret).expect("the file exists");
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
-        let work = async { work(Addresses { nodes, placement, secret }).await };
+        let work = async { work(addresses).await };
         runtime.expect("a tokio runtime").block_on(LocalSet::new().run_until(work))
     })
 }

@@ -20,7 +20,7 @@ fn placement_with_an_old_or_empty_folder_uses_no_id_twice() {
     cluster.put(600, 6);
     cluster.run(&["split", "500", "--wait"]);
     cluster.wait_until_healthy();
-    cluster.run(&["move", "b", "5", "--wait"]);
+    cluster.run(&["move", "b", "5", "--fewer-voters", "--wait"]);
     (1..=3).for_each(|id| cluster.wait_for_log(node(id), "destroyed shard_b"));
     cluster.processes.kill(node(5));
     for (key, backup) in [(300, Some(&*backup)), (200, None)] {

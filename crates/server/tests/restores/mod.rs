@@ -94,7 +94,7 @@ fn restore(old: &Path, new: &Path, restored: &[Endpoint], start: Forgotten) -> u
         cluster.processes.kill_all();
         for id in 1..=5 {
             let [file, folder] = ["saved", "data/n"].map(|it| cluster.path(&format!("{it}{id}")));
-            if succeeds(&cluster, &["backup", &file, "--from-folders", &folder]) {
+            if succeeds(&cluster, &["backup", &file, "--accept-loss", "--from-folders", &folder]) {
                 stored.extend(pairs_in(&file));
             }
         }
@@ -154,7 +154,14 @@ fn both_histories_stop_and_keep_their_writes() {
     assert!(
         cluster.refusal(&["backup", &file, "--from-folders", &all]).contains("different histories")
     );
-    cluster.run(&["backup", &file, "--from-folders", &cluster.path("data/n3"), &n4]);
+    cluster.run(&[
+        "backup",
+        &file,
+        "--accept-loss",
+        "--from-folders",
+        &cluster.path("data/n3"),
+        &n4,
+    ]);
     assert_eq!(pairs_in(&file).len(), 10);
     assert!(
         cluster

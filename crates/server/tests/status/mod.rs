@@ -82,14 +82,20 @@ fn status_fails_and_says_why_when_a_shard_has_no_quorum() {
 }
 
 #[test]
-fn changes_end_with_their_result_and_warn_of_fewer_voters() {
+fn changes_end_with_their_result_and_keep_their_voters_by_default() {
     let cluster = Cluster::start();
     cluster.wait_until("the cluster is healthy", Status::is_healthy);
-    for (command, result, warning) in [
+    for (command, result, error) in [
         ("split shard_a 500", "shard_b holds keys 500 to ", ""),
         ("split shard_a 600", "", "error: key 600 is in shard_b, not in shard_a"),
-        ("move a 4", "shard_a is on n4", "warning: the keys of shard_a go from 3 voters to 1"),
-        ("move b 1", "shard_b is on n1", "warning: the keys of shard_b go from 3 voters to 1"),
+        ("move a 4", "", "error: shard_a would go from 3 voters to 1"),
+        ("move a 1,2 --learners 3,4", "", "error: shard_a would go from 3 voters to 2"),
+        ("move a 1,2,3,4", "shard_a is on n1 n2 n3 n4", ""),
+        ("move a 2,3,4", "shard_a is on n2 n3 n4", ""),
+        ("move a 3,4 --fewer-voters", "shard_a is on n3 n4", ""),
+        ("move a 4", "", "error: shard_a would go from 2 voters to 1"),
+        ("move a 4 --fewer-voters", "shard_a is on n4", ""),
+        ("move b 1 --fewer-voters", "shard_b is on n1", ""),
         ("merge b a", "shard_a holds keys 0 to 1844", ""),
     ] {
         let output = cluster
@@ -99,7 +105,7 @@ fn changes_end_with_their_result_and_warn_of_fewer_voters() {
             .arg("--wait")
             .output()
             .expect("it runs");
-        for (printed, expected) in [(&output.stdout, result), (&output.stderr, warning)] {
+        for (printed, expected) in [(&output.stdout, result), (&output.stderr, error)] {
             assert!(
                 printed.starts_with(expected.as_bytes())
                     && printed.is_empty() == expected.is_empty(),

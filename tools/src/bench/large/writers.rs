@@ -11,7 +11,6 @@ use shardscope_core::id::ClientId;
 use shardscope_core::key::KeyRange;
 use shardscope_server::addresses::Addresses;
 use shardscope_server::client::manual_load;
-use shardscope_server::secret::Secret;
 use shardscope_tools::real::{block_on, start_clients};
 
 /// The clients stop when this is dropped.
@@ -28,10 +27,8 @@ impl Writers {
     /// Starts a client for each range of keys.
     pub(super) fn start(addresses: &Addresses, ranges: Vec<KeyRange>) -> Self {
         let tally = Arc::<Mutex<Tally>>::default();
-        let (Addresses { nodes, placement, .. }, shared) =
-            (addresses.clone(), Arc::downgrade(&tally));
+        let (addresses, shared) = (addresses.clone(), Arc::downgrade(&tally));
         std::thread::spawn(move || {
-            let addresses = Addresses { nodes, placement, secret: Secret::default() };
             let load = |key_space| LoadOptions {
                 key_space,
                 write_percent: 100,

@@ -7,7 +7,7 @@ use std::path::Path;
 #[cfg(test)]
 thread_local! {
     /// The folders that this thread has flushed. A test cannot see that in the file system.
-    pub(super) static SYNCED: std::cell::RefCell<Vec<std::path::PathBuf>> = const { std::cell::RefCell::new(Vec::new()) };
+    pub(crate) static SYNCED: std::cell::RefCell<Vec<std::path::PathBuf>> = const { std::cell::RefCell::new(Vec::new()) };
 }
 
 /// Makes the name of a new file durable.
@@ -16,7 +16,7 @@ pub(crate) fn sync_name(path: &Path) -> io::Result<()> {
 }
 
 /// Makes the whole path to `folder` durable. Any part of it can be new, even if this process has not created it.
-pub(super) fn sync_ancestors(folder: &Path) -> io::Result<()> {
+pub(crate) fn sync_ancestors(folder: &Path) -> io::Result<()> {
     // An empty path means the working directory, but cannot be resolved.
     for ancestor in folder.join(".").canonicalize()?.ancestors().skip(1) {
         sync(ancestor).or_else(|error| match error.kind() {
