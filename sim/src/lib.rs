@@ -109,7 +109,7 @@ pub use options::Options;
 pub use run::{StopConditions, StopReason};
 pub use scenario::{SCENARIOS, Scenario};
 pub use script::Script;
-pub use simulation::{Budget, Condition, Progress, Simulation};
+pub use simulation::{Budget, Condition, Happening, Listener, Progress, Simulation};
 pub use version::{OPENRAFT_VERSION, VERSION};
 
 // Only the page and the tools need the rest.

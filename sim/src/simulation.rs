@@ -7,6 +7,7 @@ mod simulated_cluster;
 mod time_out;
 mod usage;
 
+use std::rc::Rc;
 use std::time::Duration;
 
 pub use usage::{NodeUsage, Usage};
@@ -49,6 +50,20 @@ pub struct Simulation {
     phases: Phases,
     narrator: Narrator,
     log: RunLog,
+    listener: Option<Listener>,
+}
+
+/// Gets each accepted command and each event of a run, in order.
+#[doc(hidden)]
+pub type Listener = Rc<dyn Fn(Happening<'_>)>;
+
+/// What a [`Listener`] gets.
+#[doc(hidden)]
+pub enum Happening<'a> {
+    /// A command, and the time at which it was given.
+    Command(Time, &'a Command),
+    /// An event.
+    Event(&'a Event),
 }
 
 /// What [`Simulation::run_until`] has seen of its condition.
@@ -126,7 +141,7 @@ impl Simulation {
             phases.scenario.map(|it| it.outline(options)),
             Lesson::applies_to(options),
         );
-        let mut simulation = Self { cluster, observer, phases, narrator, log };
+        let mut simulation = Self { cluster, observer, phases, narrator, log, listener: None };
         simulation.observe();
         Ok(simulation)
     }
@@ -137,7 +152,7 @@ impl Simulation {
     /// [`CommandError`] says why the command is refused. Nothing has changed then, and the command
     /// is not recorded.
     pub fn submit(&mut self, command: Command) -> Result<(), CommandError> {
-        let Self { cluster, phases, observer, narrator, log } = self;
+        let Self { cluster, phases, observer, narrator, log, listener } = self;
         log.submit(command, |command| {
             narrator.expect_command(command, cluster);
             match command {
@@ -145,6 +160,7 @@ impl Simulation {
                 Command::Phase { phase } => phases.start(*phase, cluster, observer),
                 command => cluster.apply(command),
             }?;
+            listener.iter().for_each(|it| it(Happening::Command(cluster.runtime.now(), command)));
             if command.is_narration() {
                 observer.history.note_caption();
             }
@@ -239,8 +255,21 @@ impl Simulation {
         format!("at {}: {}; {waiting_for} {note}", self.time(), shards.join("; "))
     }
 
+    /// Passes the events so far to `listener`, and from now on all commands and events.
+    #[doc(hidden)]
+    pub fn set_listener(&mut self, listener: Listener) {
+        self.cluster.trace.for_each_since(0, |event| listener(Happening::Event(event)));
+        self.listener = Some(listener);
+    }
+
     fn observe(&mut self) {
-        observe(&self.cluster, &mut self.observer, &mut self.phases, &mut self.narrator);
+        observe(
+            &self.cluster,
+            &mut self.observer,
+            &mut self.phases,
+            &mut self.narrator,
+            self.listener.as_ref(),
+        );
     }
 
     /// Virtual time now.
@@ -560,9 +589,13 @@ fn observe(
     observer: &mut Observer,
     phases: &mut Phases,
     narrator: &mut Narrator,
+    listener: Option<&Listener>,
 ) {
     let mut read_events = |observer: &mut Observer| {
-        observer.observe(cluster, |event| narrator.note(event, cluster));
+        observer.observe(cluster, |event| {
+            narrator.note(event, cluster);
+            listener.inspect(|it| it(Happening::Event(event)));
+        });
         narrator.update(cluster, &observer.history);
     };
     cluster.runtime.enter(Owner::WORLD, || {

@@ -42,6 +42,35 @@ fn a_transfer_whose_target_cannot_win_is_cancelled() {
 }
 
 #[test]
+fn a_transfer_that_placement_cannot_see_is_not_called_cancelled() {
+    let hidden = "transfer_leader shard_a n2; when transfer_started cut_off n1 from=placement; \
+                  cut_off n2 from=placement; cut_off n3 from=placement; wait 12 s";
+    for (then, result) in [
+        ("wait 1 s", "no result yet"),
+        ("heal; wait 9 s", "done"),
+        ("crash n2; after 5 s heal; wait 15 s", "unknown"),
+    ] {
+        assert_results(&format!("{hidden}; {then}"), &[result]);
+    }
+}
+
+/// A crash can keep the merge on placement's disk, and lose the move that it needs.
+#[test]
+fn a_merge_blames_no_shard_for_a_crash_of_placement() {
+    for us in (0..1_000).step_by(100) {
+        let run = assert_results(
+            &format!(
+                "split shard_a 101; after 1 s move shard_b n3 n4 n5; after 3 s merge shard_a shard_b; \
+                 after {us} us crash_placement; after 100 ms restart_placement; wait 9 s"
+            ),
+            &["done", "done", ""],
+        );
+        let merge = &results(&run)[2];
+        assert!(merge == "done" || merge.contains("placement crashed"), "{us} us: {merge}");
+    }
+}
+
+#[test]
 fn a_later_command_replaces_one_that_it_contradicts() {
     let replaced = "replaced, because a later command";
     assert_results("move shard_a n3 n4 n5; move shard_a n1 n2 n4; wait 5 s", &[replaced, "done"]);
@@ -103,7 +132,7 @@ fn a_stored_command_gets_its_result_after_a_restart_of_placement() {
         ("split shard_a 101", "done"),
         ("move shard_a n1 n2 n3", "done"),
         ("drain n1", "done"),
-        ("transfer_leader shard_a n2", "cancelled, because n1 leads instead"),
+        ("transfer_leader shard_a n2", "unknown, because placement has lost track"),
     ] {
         assert_results(&format!("{command}; {restart}"), &[result]);
     }

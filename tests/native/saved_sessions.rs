@@ -165,6 +165,17 @@ fn a_damaged_session_is_refused() {
 }
 
 #[test]
+fn an_edited_command_counts_although_the_branches_have_the_old_one() {
+    let mut session = classroom();
+    assert!(submit(&mut session, "crash n4"));
+    let edited = session.to_text().replacen("\"crash\",\"node\":4", "\"crash\",\"node\":2", 1);
+    assert_ne!(edited, session.to_text());
+    let commands = Recording::from_text(&edited).expect("it is valid").commands;
+    let (opened, _) = Session::from_text(&edited).expect("it is valid");
+    assert_eq!(opened.recording().commands, commands);
+}
+
+#[test]
 fn no_number_in_a_session_causes_a_panic() {
     let mut session = classroom();
     assert!(submit(&mut session, "crash n4"));

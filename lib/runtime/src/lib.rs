@@ -26,6 +26,7 @@ pub mod key;
 pub mod majority;
 pub mod network;
 pub mod operation;
+pub mod order;
 pub mod probe;
 pub mod runtime;
 pub mod status;

@@ -1,8 +1,10 @@
 //! T11, commands have results: each accepted split, move, merge, transfer and drain gets exactly one result, and that
 //! result is true.
 //!
-//! * "Done" needs the events of the change. A cancelled split or merge must have none.
-//! * "Unknown" needs the loss of placement's disk.
+//! * "Done" needs the events of the change. A cancelled split or merge must have none, and the target of a cancelled
+//!   transfer must not have been elected after placement's order.
+//! * "Unknown" needs the loss of placement's disk. For a transfer, it is enough that placement has crashed, or that the
+//!   shard has elected a leader or has been absorbed.
 //! * A command may stay open for 30 s plus 100 round trips while its nodes are healthy, its shards have a quorum, and
 //!   placement has no work on them. `T4` limits that work. A drain may stay open until its node is empty.
 
@@ -16,7 +18,7 @@ use super::disks::Disks;
 use super::liveness::{ConditionTimers, has_healthy_quorum};
 use super::{Property, PropertyInfo, Topic};
 use crate::options::Options;
-use shardscope_core::event::{Event, EventKind, Role};
+use shardscope_core::event::{Event, EventKind, PlacementStep, Role};
 use shardscope_core::id::{NodeId, ShardId};
 use shardscope_core::key::{Descriptor, Epoch, Member};
 use shardscope_core::probe::{Claim, ClusterState, Fact, Goal, ShardFact};
@@ -44,6 +46,10 @@ pub(crate) struct CommandsHaveResults {
 struct Open {
     goal: Rc<Goal>,
     is_reached: bool,
+    /// Whether placement has ordered this transfer.
+    is_ordered: bool,
+    /// Whether the command's own steps have led to the goal.
+    has_taken_place: bool,
     may_be_unknown: bool,
 }
 
@@ -83,15 +89,14 @@ impl CommandsHaveResults {
     }
 
     fn check_result(&mut self, number: usize, claim: Claim) -> Result<(), String> {
-        let Some(Open { goal, is_reached, may_be_unknown }) = self.open.remove(&number) else {
+        let Some(Open { goal, is_reached, has_taken_place, may_be_unknown, .. }) =
+            self.open.remove(&number)
+        else {
             return Err(format!("command {number} has a second result"));
         };
-        let is_final = matches!(*goal, Goal::Split(..) | Goal::Merge(_));
         let problem = match claim {
             Claim::Done if !is_reached => "is called done, but has not taken place",
-            Claim::Cancelled if is_reached && is_final => {
-                "is called cancelled, but has taken place"
-            }
+            Claim::Cancelled if has_taken_place => "is called cancelled, but has taken place",
             Claim::Unknown if !may_be_unknown => "is forgotten, although placement has its disk",
             _ => return Ok(()),
         };
@@ -117,6 +122,19 @@ fn reaches(event: &EventKind, goal: &Goal) -> bool {
     }
 }
 
+/// Whether placement may be unable to tell what has become of a command after this event.
+fn obscures(event: &EventKind, goal: &Goal) -> bool {
+    match (event, goal) {
+        (EventKind::PlacementDiskReplaced { .. }, _)
+        | (EventKind::PlacementCrashed { .. }, Goal::Leader(..)) => true,
+        (EventKind::RoleChanged { shard, role: Role::Leader, .. }, Goal::Leader(of, _)) => {
+            shard == of
+        }
+        (EventKind::MergeApplied { absorbed, .. }, Goal::Leader(of, _)) => absorbed.shard == *of,
+        _ => false,
+    }
+}
+
 fn describe(goal: &Goal) -> String {
     match goal {
         Goal::Split(shard, key) => format!("the split of {shard} at {key}"),
@@ -136,8 +154,15 @@ impl Property for CommandsHaveResults {
 
     fn check_event(&mut self, Event { kind, .. }: &Event, _: &mut u64) -> Result<(), String> {
         for (_, open) in self.open.iter_mut() {
-            open.is_reached |= reaches(kind, &open.goal);
-            open.may_be_unknown |= matches!(kind, EventKind::PlacementDiskReplaced { .. });
+            let is_reached = reaches(kind, &open.goal);
+            let is_final = matches!(*open.goal, Goal::Split(..) | Goal::Merge(_));
+            open.is_reached |= is_reached;
+            open.has_taken_place |= is_reached && (is_final || open.is_ordered);
+            open.may_be_unknown |= obscures(kind, &open.goal);
+            if let EventKind::PlacementStep { shard, step: PlacementStep::Transfer { to } } = *kind
+            {
+                open.is_ordered |= *open.goal == Goal::Leader(shard, to);
+            }
         }
         match *kind {
             EventKind::MembershipApplied { ref descriptor, .. } => self.note_shard(descriptor),
@@ -173,10 +198,15 @@ impl Property for CommandsHaveResults {
                     Goal::Drained(node) => self.ever_drained.contains(&node),
                     Goal::InService => true,
                 };
-                self.open.insert(
-                    *number,
-                    Open { goal: goal.clone(), is_reached, may_be_unknown: false },
-                );
+                let (is_ordered, has_taken_place, may_be_unknown) = Default::default();
+                let open = Open {
+                    goal: goal.clone(),
+                    is_reached,
+                    is_ordered,
+                    has_taken_place,
+                    may_be_unknown,
+                };
+                self.open.insert(*number, open);
             }
             Fact::CommandEnded { number, claim } => {
                 *compared += 1;
@@ -236,6 +266,15 @@ mod tests {
         let EventKind::SplitApplied { child, .. } = split(1) else { panic!("it is a split") };
         let mut checker = given(Goal::Split(ShardId(1), child.range.start));
         checker.accepts(split(1));
+        checker.rejects_fact(&ended(Claim::Cancelled), "has taken place");
+    }
+
+    #[test]
+    fn a_transfer_that_has_taken_place_is_not_cancelled() {
+        let step = PlacementStep::Transfer { to: NodeId(2) };
+        let mut checker = transfer();
+        checker.accepts(EventKind::PlacementStep { shard: ShardId(1), step });
+        checker.accepts(role((2, 1, 2), Role::Leader, 3));
         checker.rejects_fact(&ended(Claim::Cancelled), "has taken place");
     }
 

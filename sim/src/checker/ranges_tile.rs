@@ -11,6 +11,7 @@ use crate::options::Options;
 use shardscope_core::event::{Event, EventKind, Origin};
 use shardscope_core::id::ShardId;
 use shardscope_core::key::{Descriptor, KeyRange};
+use shardscope_core::order::Order;
 
 /// The checker for `S1`.
 pub(crate) struct RangesTile {
@@ -30,7 +31,7 @@ impl RangesTile {
     /// Checks the initial shards, once the last of them has started.
     fn check_initial(&self, compared: &mut u64) -> Result<(), String> {
         let mut ranges: Vec<KeyRange> = self.shards.values().map(|(range, _)| *range).collect();
-        ranges.sort_by_key(|range| range.start);
+        ranges.order_by_key(|range| range.start);
         *compared += ranges.len() as u64;
         let mut next = self.space.start;
         for range in ranges {

@@ -6,7 +6,7 @@
 //! least as long as theirs. A replica is healthy if it is initialized and has no stuck snapshot, and its node runs,
 //! flushes in reasonable time and reaches clients. A disk that is too slow for an election does no harm while the shard
 //! has a leader. The keys of a frozen shard also need the left shard, whose log decides the merge.
-//! Everything is computed again only after an event that may change it. While the election timers are held, the cluster
+//! A shard is judged again only after an event that may affect it. While the election timers are held, the cluster
 //! cannot replace a leader by itself, so no key counts.
 
 use std::collections::BTreeSet;
@@ -19,7 +19,7 @@ use crate::cluster::Cluster;
 use crate::view::Fault;
 use shardscope_core::event::{Event, EventKind, Role};
 use shardscope_core::id::{NodeId, ShardId};
-use shardscope_core::key::KeyRange;
+use shardscope_core::key::{Descriptor, KeyRange};
 use shardscope_core::node::Node;
 use shardscope_core::node::status::shards;
 use shardscope_core::raft::state::has_quorum;
@@ -43,7 +43,20 @@ pub(crate) struct ServableRanges {
     disturbed_nodes: Vec<NodeId>,
     /// The delayed messages that are still in flight.
     delayed: BTreeSet<u64>,
+    /// The shards in key order.
+    verdicts: Vec<Verdict>,
+    /// Whether all shards must be judged again.
     is_outdated: bool,
+    /// The shards that must be judged again otherwise.
+    changed: Vec<ShardId>,
+}
+
+struct Verdict {
+    shard: ShardId,
+    range: KeyRange,
+    /// The shard that is to absorb this frozen one.
+    left: Option<ShardId>,
+    works: bool,
 }
 
 impl Default for ServableRanges {
@@ -54,7 +67,9 @@ impl Default for ServableRanges {
             disturbed: Vec::new(),
             disturbed_nodes: Vec::new(),
             delayed: BTreeSet::new(),
+            verdicts: Vec::new(),
             is_outdated: true,
+            changed: Vec::new(),
         }
     }
 }
@@ -87,8 +102,11 @@ impl ServableRanges {
             let hit = self.leaders.iter().filter(|(_, node)| fault.is_at(node.0));
             self.disturbed.extend(hit.map(|(shard, _)| *shard));
         }
-        self.is_outdated |=
-            matches!(event.kind, EventKind::MessageDelivered { kind: MessageKind::Snapshot, .. });
+        if let Some(shard) = only_shard_affected(&event.kind) {
+            self.changed.push(shard);
+            self.is_outdated |= !self.disturbed.is_empty();
+            return;
+        }
         self.is_outdated |= !matches!(
             event.kind,
             EventKind::MessageSent { .. }
@@ -116,9 +134,38 @@ impl ServableRanges {
 
     /// The ranges that the cluster can serve now, if they have changed.
     pub(crate) fn update(&mut self, cluster: &Cluster) -> Option<Rc<Vec<KeyRange>>> {
-        if !std::mem::take(&mut self.is_outdated) {
+        if !self.is_outdated && self.changed.is_empty() {
             return None;
         }
+        let changed = std::mem::take(&mut self.changed);
+        if self.is_outdated || !changed.iter().all(|shard| self.judge_one(cluster, *shard)) {
+            self.judge_all(cluster);
+        }
+        let works = |shard| self.verdicts.iter().any(|it| it.shard == shard && it.works);
+        let served = self.verdicts.iter().filter(|it| it.works && it.left.is_none_or(works));
+        if self.served.iter().eq(served.clone().map(|it| &it.range)) {
+            return None;
+        }
+        self.served = Rc::new(served.map(|it| it.range).collect());
+        Some(Rc::clone(&self.served))
+    }
+
+    /// Returns false if the shard is new or has another range, because that affects others.
+    fn judge_one(&mut self, cluster: &Cluster, shard: ShardId) -> bool {
+        let replicas: Vec<ReplicaStatus> =
+            cluster.nodes.iter().filter_map(|node| node.replica_status(shard)).collect();
+        let newest = shards(replicas.iter().filter_map(|r| r.descriptor.clone())).pop();
+        let known = self.verdicts.iter_mut().find(|it| it.shard == shard);
+        let Some((newest, known)) =
+            newest.zip(known).filter(|(new, known)| new.range == known.range)
+        else {
+            return false;
+        };
+        *known = judge(cluster, &newest, &replicas);
+        true
+    }
+
+    fn judge_all(&mut self, cluster: &Cluster) {
         let replicas: Vec<ReplicaStatus> =
             cluster.nodes.iter().flat_map(Node::replica_statuses).collect();
         let mut disturbed = std::mem::take(&mut self.disturbed);
@@ -127,23 +174,33 @@ impl ServableRanges {
         disturbed.extend(on_nodes.map(|r| r.address.shard));
         self.is_outdated = !disturbed.is_empty();
         let shards = shards(replicas.iter().filter_map(|r| r.descriptor.clone()));
-        let works = |shard: ShardId| {
-            let of = replicas.iter().filter(|r| r.address.shard == shard);
-            !cluster.holds_timers()
-                && !disturbed.contains(&shard)
-                && can_serve(cluster, &of.collect::<Vec<_>>())
-        };
-        let served = shards.into_iter().filter(|d| {
-            let mut left = cluster.nodes.iter().filter_map(|node| node.merge_target(d));
-            works(d.shard) && left.next().is_none_or(works)
-        });
-        let served: Vec<KeyRange> = served.map(|d| d.range).collect();
-        if *self.served == served {
-            return None;
-        }
-        self.served = Rc::new(served);
-        Some(Rc::clone(&self.served))
+        self.verdicts = shards.iter().map(|shard| judge(cluster, shard, &replicas)).collect();
+        self.verdicts.iter_mut().for_each(|it| it.works &= !disturbed.contains(&it.shard));
     }
+}
+
+fn only_shard_affected(event: &EventKind) -> Option<ShardId> {
+    match event {
+        EventKind::MessageDelivered { kind: MessageKind::Snapshot, .. }
+        | EventKind::ReplicaStarted { .. }
+        | EventKind::ReplicaDestroyed { .. }
+        | EventKind::ReplicaSlept { .. }
+        | EventKind::ReplicaWoke { .. }
+        | EventKind::RoleChanged { .. }
+        | EventKind::SteppedDown { .. }
+        | EventKind::TransferStarted { .. }
+        | EventKind::SnapshotInstalled { .. }
+        | EventKind::MembershipApplied { .. } => event.shard(),
+        _ => None,
+    }
+}
+
+/// `replicas` may include those of other shards.
+fn judge(cluster: &Cluster, descriptor: &Descriptor, replicas: &[ReplicaStatus]) -> Verdict {
+    let Descriptor { shard, range, .. } = *descriptor;
+    let own: Vec<_> = replicas.iter().filter(|r| r.address.shard == shard).collect();
+    let left = cluster.nodes.iter().find_map(|node| node.merge_target(descriptor));
+    Verdict { shard, range, left, works: !cluster.holds_timers() && can_serve(cluster, &own) }
 }
 
 /// Whether one of a shard's replicas can be elected and commit.

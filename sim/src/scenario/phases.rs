@@ -67,7 +67,9 @@ impl Phases {
                 .chain(CHALLENGES.iter().map(Challenge::name))
                 .collect();
             let (unknown, names) = (&options.scenario, names.join(", "));
-            return Err(format!("there is no scenario \"{unknown}\"; the scenarios are {names}"));
+            return Err(format!(
+                "there is no scenario \"{unknown:.80}\"; the scenarios are {names}"
+            ));
         }
         Ok(Self { scenario, ..Self::default() })
     }

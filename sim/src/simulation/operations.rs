@@ -14,6 +14,7 @@ use shardscope_core::event::{Event, EventKind, OperationOutcome};
 use shardscope_core::id::{ClientId, NodeId, ShardId};
 use shardscope_core::key::Key;
 use shardscope_core::operation::{Answer, Change, Operation, WriteAnswer};
+use shardscope_core::order::Order;
 use shardscope_core::runtime::Time;
 use shardscope_core::traffic::Endpoint;
 
@@ -74,7 +75,7 @@ impl Simulation {
             Some(OperationView { started_ns, attempts, ..view })
         });
         let mut operations: Vec<OperationView> = completed.into_iter().chain(pending).collect();
-        operations.sort_by_key(|operation| (operation.client, operation.serial));
+        operations.order_by_key(|operation| (operation.client, operation.serial));
         for violation in self.violations() {
             mark_violation(&violation, &mut operations);
         }

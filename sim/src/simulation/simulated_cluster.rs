@@ -79,8 +79,8 @@ impl SimulatedCluster for Simulation {
     }
 
     fn fire(&mut self, limit: Time) -> Option<Time> {
-        let Self { cluster, observer, phases, narrator, log } = self;
-        log.fire(limit, || observe(cluster, observer, phases, narrator))
+        let Self { cluster, observer, phases, narrator, log, listener } = self;
+        log.fire(limit, || observe(cluster, observer, phases, narrator, listener.as_ref()))
     }
 
     fn log(&self) -> &RunLog {

@@ -7,6 +7,7 @@ use super::past::Unflushed;
 use super::{Source, Subject, Wordings};
 use crate::view::ReplicaView;
 use shardscope_core::id::{NodeId, ReplicaId, ShardId};
+use shardscope_core::order::Order;
 use shardscope_core::raft::log_store::LogStore;
 use shardscope_core::raft::types::{Entry, EntryPayload};
 
@@ -125,7 +126,7 @@ impl Source<'_> {
             replicas.flat_map(|it| self.tail(it).into_iter().chain(self.lost_entry(it).cloned()));
         let mut all: Vec<Entry> = logs.filter(is_notable).collect();
         // As in Raft, a later term is newer than a higher index.
-        all.sort_by_key(|it| it.log_id);
+        all.order_by_key(|it| it.log_id);
         // A leader without a majority appends each retry again.
         all.dedup_by(|next, first| {
             content(next) == content(first) && next.log_id.leader_id == first.log_id.leader_id

@@ -13,6 +13,7 @@ use shardscope_core::id::NodeId;
 use shardscope_core::message::{Message, Reply, Request, Retry};
 use shardscope_core::network::{Envelope, Payload};
 use shardscope_core::operation::Operation;
+use shardscope_core::order::Order;
 use shardscope_core::raft::message::{RaftMessage, RaftReply, Rpc};
 use shardscope_core::raft::types::Entry;
 use shardscope_core::runtime::Time;
@@ -121,7 +122,7 @@ impl Source<'_> {
         }
         self.cluster.wire.in_flight(|messages| {
             let mut all: Vec<_> = messages.map(|(it, _)| it).collect();
-            all.sort_by_key(|it| it.payload.kind() == MessageKind::Heartbeat);
+            all.order_by_key(|it| it.payload.kind() == MessageKind::Heartbeat);
             all.into_iter().filter_map(|it| Some((it.id, label_of(&it.payload)?))).collect()
         })
     }

@@ -61,7 +61,7 @@ fn a_script_that_times_out_says_what_it_waited_for() {
     for (line, what) in [
         ("when split_applied heal", "split_applied (line 2)"),
         ("crash leader of shard_b", missing_shard),
-        ("at 1 s pause follower of shard_b", missing_shard),
+        ("after 1 s pause follower of shard_b", missing_shard),
         ("when role_changed crash leader of shard_b", missing_shard),
         ("drop_message vote n4 n5", "the election or the message that line 2 needs"),
     ] {

@@ -98,18 +98,35 @@ fn the_summary_names_the_commands_that_were_not_carried_out() {
         ("crash n4\ncrash n5\ndrain n1", Some("drain n1: no result yet")),
     ] {
         let script = format!("wait 3 s\n{script}\nwait 45 s");
+        assert_eq!(run(script.as_bytes(), &["--quiet", "--allow-incomplete"]).0, Some(0));
         let (code, output, errors) = run(script.as_bytes(), &["--quiet"]);
-        assert_eq!(code, Some(0), "{errors}");
+        assert_eq!(code, Some(if open.is_some() { 2 } else { 0 }), "{errors}");
+        assert!(errors.contains(open.unwrap_or_default()), "{errors}");
         let listed = output.lines().filter_map(|it| it.strip_prefix("  at ")?.split_once(" s "));
         assert!(listed.filter_map(|it| it.1.split(", because ").next()).eq(open), "{output}");
     }
 }
 
 #[test]
-fn a_line_whose_time_has_passed_runs_with_a_warning() {
-    let (code, output, errors) = run(b"wait 2 s\nat 1 s crash n1\nwait 1 s", &[]);
-    assert!(code == Some(0) && output.contains("ended at 3.0"), "{output}");
-    assert!(errors.contains("line 2 ran at 2.000000 s, because 1.000000 s had"), "{errors}");
+fn a_line_that_misses_its_time_fails_the_run() {
+    for (script, error) in [
+        (
+            "wait 2 s\nat 1 s crash n1",
+            "line 2: it cannot run at 1.000000 s, because the script gets",
+        ),
+        ("at 1 s pause n2 for 5 s\nat 2 s crash n1", "line 2: it cannot run at 2.000000 s"),
+        (
+            "at 1 s crash leader\nat 1100 ms crash leader",
+            "line 2: it cannot run at 1.100000 s, because no node",
+        ),
+        ("at 1 s crash n1\nat 1 s crash n2\nat 500 ms say \"Late\"", ""),
+    ] {
+        for option in ["--quiet", "--json"] {
+            let (code, _, errors) = run(script.as_bytes(), &[option]);
+            assert_eq!(code, Some(if error.is_empty() { 0 } else { 2 }), "{script}: {errors}");
+            assert!(errors.contains(error), "{errors}");
+        }
+    }
 }
 
 #[test]
@@ -265,4 +282,27 @@ fn the_summary_names_a_cancelled_merge() {
     let (_, output, errors) = run(script, &["--quiet"]);
     let line = output.lines().find(|line| line.contains("last cancelled merge"));
     assert!(line.is_some_and(|line| line.ends_with("that n3 can take part")), "{output}{errors}");
+}
+
+/// Its end is eleven days away, but after ten timers.
+#[test]
+fn a_recording_whose_time_does_not_fit_its_timers_differs_at_once() {
+    let end = r#"{"fired": 10, "time_ns": 1000000000000000, "digest": "0000000000000000"}"#;
+    let file = format!(r#"{{"build": "x", "options": {{}}, "commands": [], "end": {end}}}"#);
+    let (code, output, errors) = run(file.as_bytes(), &["--quiet"]);
+    assert!(code == Some(1) && output.contains("the run differs"), "{output}{errors}");
+}
+
+/// The recording ends right after a crash, before its effect.
+#[test]
+fn a_recording_does_not_differ_from_a_run_with_its_own_seed() {
+    let mut simulation = Simulation::new(&Options::seeded(7)).expect("valid options");
+    let script =
+        shardscope_sim::Script::parse("phase 1\nafter 1 s crash n1\nwait 1 ms").expect("valid");
+    script.run(&mut simulation, std::time::Duration::from_secs(60)).expect("accepted");
+    let recording = simulation.recording().to_text();
+    for (seed, code) in [("7", 0), ("8", 1)] {
+        let (exit, output, errors) = run(recording.as_bytes(), &["--seed", seed]);
+        assert_eq!(exit, Some(code), "{output}{errors}");
+    }
 }

@@ -1,10 +1,11 @@
 //! `shardscope run FILE` and `cargo xtask replay FILE`: repeats a recording, prints its events, and compares the digest
-//! at each checkpoint. A script is run first, and then repeated in the same way.
+//! at each checkpoint. A script runs once, and is printed in the same way.
 
 mod named_operations;
 mod printer;
 mod report;
 
+use std::cell::RefCell;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::time::Duration;
@@ -15,11 +16,14 @@ use shardscope_io::{harmless, read_at_most};
 use shardscope_sim::replay_study::{REPORT_SEEDS, ReplayStudy};
 use shardscope_sim::{
     Checkpoint, ComparedEvent, Difference, Event, Options, Recording, ReplayPlan, Report, Run,
-    RunOutcome, RunSummary, ScriptFile, Simulation, Time, VERSION,
+    RunOutcome, RunSummary, ScriptFile, SeekTarget, Simulation, StopConditions, StopReason, Time,
+    VERSION,
 };
 
 use self::printer::Printer;
-use self::report::{RunReport, describe_run, print_commands, print_end, print_observations};
+use self::report::{
+    RunReport, describe_run, not_done, print_commands, print_end, print_observations,
+};
 use crate::outputs::check_outputs;
 use crate::progress::with_progress;
 
@@ -42,7 +46,8 @@ U a replica that is still empty or does not run, – no replica.
 Exit codes:
   0  the run is the same as in the recording, or the script has ended; no property is violated
   1  the run differs, or a property is violated
-  2  a file cannot be read or written, or a command is refused; the message names the line
+  2  a file cannot be read or written, or the script did not do what it says: a command was refused or missed its
+     `at` time, or a split, move, merge, transfer or drain was not carried out
 
 Examples:
   {program} script.txt         run a script, and say what happened
@@ -70,6 +75,9 @@ pub struct ReplayArgs {
     /// Print only the result, as JSON: outages, counts of operations, and violations
     #[arg(long, conflicts_with_all = ["all", "beside", "likely", "decided", "causes", "what_if"])]
     json: bool,
+    /// Succeed even if a split, move, merge, transfer or drain of the script was not carried out
+    #[arg(long)]
+    allow_incomplete: bool,
     /// Write every event to a file, for a later `--compare`
     #[arg(long, value_name = "TRACE")]
     keep: Option<PathBuf>,
@@ -80,7 +88,7 @@ pub struct ReplayArgs {
     #[arg(long, value_name = "FILE")]
     beside: Option<PathBuf>,
     /// Run a script with this seed instead of its own, or of 7. Compare a recording with a run of the same commands
-    /// with this seed
+    /// with this seed; both go on for a few seconds after the last one
     #[arg(long, value_name = "SEED", conflicts_with = "beside")]
     seed: Option<u64>,
     /// Replay the commands with many seeds, and print how often the run ends like this one
@@ -147,7 +155,7 @@ pub fn main(args: &ReplayArgs) -> ExitCode {
 /// What a file holds.
 #[derive(Clone, Copy, Debug, PartialEq)]
 enum FileKind {
-    Recording,
+    Recording { checkpoints: usize },
     Script,
 }
 
@@ -167,12 +175,20 @@ fn read_text(path: &Path) -> Result<String, String> {
     }
 }
 
-/// Reads a recording, or runs a script and returns its recording and its plan. A `seed` replaces that of the script.
-fn read(path: &Path, seed: Option<u64>) -> Result<(Recording, Option<ReplayPlan>), String> {
+/// The content of a file.
+enum Input {
+    Recording(Box<Recording>),
+    /// A script, and its simulation at the start.
+    Script(ScriptFile, Box<Simulation>),
+}
+
+/// A `seed` replaces that of a script.
+fn read(path: &Path, seed: Option<u64>) -> Result<Input, String> {
     let text = read_text(path)?;
     if is_recording(&text) {
-        let recording = Recording::from_text(&text).map_err(|e| e.to_string())?;
-        return Ok((recording, None));
+        return Ok(Input::Recording(
+            Recording::from_text(&text).map_err(|e| e.to_string())?.into(),
+        ));
     }
     let file = ScriptFile::parse(&text).map_err(|e| e.to_string())?;
     if file.script.steps.is_empty() {
@@ -180,12 +196,18 @@ fn read(path: &Path, seed: Option<u64>) -> Result<(Recording, Option<ReplayPlan>
     }
     let mut options = file.options_from(&Options::default()).map_err(|e| e.to_string())?;
     options.seed = seed.unwrap_or(options.seed);
-    let mut simulation = Simulation::new(&options).map_err(|e| e.to_string())?;
-    let warning = file.script.run_with_warning(&mut simulation, WAIT_MAX);
-    if let Some(warning) = warning.map_err(|e| e.to_string())? {
-        eprintln!("warning: {}: {warning}", path.display());
+    Ok(Input::Script(file, Simulation::new(&options).map_err(|e| e.to_string())?.into()))
+}
+
+/// Runs a file, and returns what is compared with others.
+fn summary_of(path: &Path) -> Result<RunSummary, String> {
+    match read(path, None)? {
+        Input::Recording(recording) => summary(&recording),
+        Input::Script(file, mut simulation) => {
+            file.script.run(&mut *simulation, WAIT_MAX).map_err(|e| e.to_string())?;
+            Ok(simulation.summary())
+        }
     }
-    Ok((simulation.recording(), Some(ReplayPlan::from_run(&simulation))))
 }
 
 /// Runs a recording, and returns what is compared with others.
@@ -195,8 +217,8 @@ fn summary(recording: &Recording) -> Result<RunSummary, String> {
 }
 
 /// Prints the differences to another run. Returns true if there are none.
-fn compare(recording: &Recording, other: &RunSummary) -> Result<bool, String> {
-    let Difference { rows, outcomes, .. } = Difference::between(&summary(recording)?, other);
+fn compare(this: &RunSummary, other: &RunSummary) -> bool {
+    let Difference { rows, outcomes, .. } = Difference::between(this, other);
     let time = |at: Option<u64>| at.map_or_else(String::new, |ns| Time::from_nanos(ns).to_string());
     for ComparedEvent { at_ns, texts, .. } in &rows {
         let text = texts.iter().find(|text| !text.is_empty());
@@ -207,10 +229,10 @@ fn compare(recording: &Recording, other: &RunSummary) -> Result<bool, String> {
         let outage = Time::from_nanos(outage_ns);
         println!("{name}: outage {outage}, {not_done} operations failed, {violations} violations");
     }
-    Ok(rows.is_empty())
+    rows.is_empty()
 }
 
-/// Runs the commands of a recording with another seed.
+/// Runs the commands of a recording with a seed, and goes on for a few seconds to show their effect.
 fn with_seed(recording: &Recording, seed: u64) -> Result<RunSummary, String> {
     let run = Run::replay(recording).map_err(|e| e.to_string())?;
     ReplayPlan::from_run(run.simulation()).summary(seed).map_err(|e| e.to_string())
@@ -254,8 +276,21 @@ fn run(args: &ReplayArgs) -> Result<bool, String> {
     let inputs = [Some(&*args.file), args.beside.as_deref(), args.compare.as_deref()];
     let outputs = [("--keep", args.keep.as_deref()), ("--report", args.report.as_deref())];
     check_outputs(&inputs.into_iter().flatten().collect::<Vec<_>>(), &outputs)?;
-    let (recording, plan) = with_progress(running, || read(&args.file, args.seed))?;
-    let kind = if plan.is_some() { FileKind::Script } else { FileKind::Recording };
+    let shows_run = |is_compared: bool| {
+        !is_compared || args.has_study() || args.keep.is_some() || args.compare.is_some()
+    };
+    let (recording, script) = match read(&args.file, args.seed)? {
+        Input::Recording(recording) => (*recording, None),
+        Input::Script(file, mut simulation) => {
+            let printer = shows_run(args.beside.is_some())
+                .then(|| Printer::attach(args, &mut simulation))
+                .transpose()?;
+            while_running(args, || file.script.run(&mut *simulation, WAIT_MAX))
+                .map_err(|e| e.to_string())?;
+            (simulation.recording(), Some((simulation, printer)))
+        }
+    };
+    let plan = script.as_ref().map(|(simulation, _)| ReplayPlan::from_run(simulation));
     let study = || ReplayStudy::of(&recording, args.times.unwrap_or(STUDY_SEEDS));
     let study = args.has_study().then(|| with_progress(running, study)).transpose()?;
     let study = study.map(|study| study.with_plan(plan));
@@ -267,42 +302,78 @@ fn run(args: &ReplayArgs) -> Result<bool, String> {
     {
         eprintln!("note: --times counts only with --likely, --decided, --what-if or --report");
     }
-    let other = match (&args.beside, args.seed.filter(|_| kind == FileKind::Recording)) {
+    let pair = match (&args.beside, args.seed.filter(|_| script.is_none())) {
         (Some(other), _) => {
-            let summary = with_progress(running, || summary(&read(other, None)?.0));
-            Some(summary.map_err(|reason| format!("--beside {}: {reason}", other.display()))?)
+            let other = with_progress(running, || summary_of(other))
+                .map_err(|reason| format!("--beside {}: {reason}", other.display()))?;
+            Some((with_progress(running, || summary(&recording))?, other))
         }
-        (None, Some(_)) if args.json => {
-            return Err("--json cannot compare a recording with another seed".into());
+        (None, Some(_)) if args.json || args.keep.is_some() || args.compare.is_some() => {
+            return Err("--json, --keep and --compare cannot give a recording another seed".into());
         }
-        (None, Some(seed)) => Some(with_progress(running, || with_seed(&recording, seed))?),
+        (None, Some(seed)) => {
+            let with = |seed| with_progress(running, || with_seed(&recording, seed));
+            Some((with(recording.options.seed)?, with(seed)?))
+        }
         (None, None) => None,
     };
-    let mut is_good = other.as_ref().map_or(Ok(true), |other| compare(&recording, other))?;
-    if other.is_none() || args.has_study() || args.keep.is_some() || args.compare.is_some() {
-        is_good &= print_run(args, &recording, kind)?;
-    }
+    let mut is_good = pair.as_ref().is_none_or(|(this, other)| compare(this, other));
+    is_good &= match &script {
+        Some((simulation, Some(printer))) => {
+            let difference = printer.borrow_mut().finish()?;
+            print_result(args, FileKind::Script, simulation, printer, difference)?
+        }
+        None if shows_run(pair.is_some()) => replay(args, &recording)?,
+        _ => true,
+    };
     study.map_or(Ok(()), |study| print_study(args, &study))?;
-    Ok(is_good)
+    let incomplete = script.and_then(|(simulation, _)| not_done(&simulation).next());
+    match incomplete.filter(|_| is_good && !args.allow_incomplete) {
+        None => Ok(is_good),
+        Some(it) => {
+            let advice = if it.result.is_none() {
+                "End the script with a longer wait, or pass"
+            } else {
+                "Pass"
+            };
+            Err(format!("not carried out: {it}. {advice} --allow-incomplete if you expect that"))
+        }
+    }
 }
 
 fn running() -> String {
     "running".into()
 }
 
-/// Replays the recording, and prints what happened. Returns true if the run is the same and has no violations.
-fn print_run(args: &ReplayArgs, recording: &Recording, kind: FileKind) -> Result<bool, String> {
+/// Shows progress during `work`, unless that prints events.
+fn while_running<T>(args: &ReplayArgs, work: impl FnOnce() -> T) -> T {
+    if args.prints_events() { work() } else { with_progress(running, work) }
+}
+
+/// Repeats the recording, and prints what happened. Returns true if the run is the same and has no violations.
+fn replay(args: &ReplayArgs, recording: &Recording) -> Result<bool, String> {
     let mut replay = Run::from_recording(recording).map_err(|e| e.to_string())?;
-    let mut printer = Printer::new(args, recording)?;
-    let mut follow = || follow_recording(&mut printer, recording, &mut replay);
-    let difference = if args.prints_events() { follow() } else { with_progress(running, follow) }?;
-    let run = replay.simulation();
-    let own_build = run.recording().build;
-    let difference = difference.map(|text| text + &describe_build(&recording.build, &own_build));
+    let printer = Printer::attach(args, replay.simulation_mut())?;
+    let difference = while_running(args, || follow_recording(&printer, recording, &mut replay))?;
+    let difference =
+        difference.map(|text| text + &describe_build(&recording.build, &Recording::this_build()));
+    let kind = FileKind::Recording { checkpoints: recording.checkpoints.len() + 1 };
+    print_result(args, kind, replay.simulation(), &printer, difference)
+}
+
+/// Returns true if the run has neither a difference nor a violation.
+fn print_result(
+    args: &ReplayArgs,
+    kind: FileKind,
+    run: &Simulation,
+    printer: &RefCell<Printer>,
+    difference: Option<String>,
+) -> Result<bool, String> {
+    let named = std::mem::take(&mut printer.borrow_mut().named);
     let violations = run.violations();
     let is_good = difference.is_none() && violations.is_empty();
     if args.json {
-        let report = RunReport::new(kind, difference, run, printer.named);
+        let report = RunReport::new(kind, difference, run, named);
         println!("{}", serde_json::to_string_pretty(&report).map_err(|e| e.to_string())?);
         return Ok(is_good);
     }
@@ -310,16 +381,18 @@ fn print_run(args: &ReplayArgs, recording: &Recording, kind: FileKind) -> Result
         println!("{difference}");
         return Ok(false);
     }
-    for result in printer.named.results.iter().filter(|_| !args.prints_events()) {
+    for result in named.results.iter().filter(|_| !args.prints_events()) {
         println!("{}  {}", result.time, named_operations::describe(&result.kind));
     }
-    if let Some(warning) = recording.options.warning() {
+    if let Some(warning) = run.options().warning() {
         println!("{warning}");
     }
     match kind {
-        FileKind::Recording => {
-            let (checkpoints, digest) = (recording.checkpoints.len() + 1, recording.end.digest);
-            println!("the run is the same: {checkpoints} equal checkpoints, digest {digest}");
+        FileKind::Recording { checkpoints } => {
+            println!(
+                "the run is the same: {checkpoints} equal checkpoints, digest {}",
+                run.digest()
+            );
         }
         FileKind::Script => println!("{}", describe_run(run)),
     }
@@ -332,7 +405,7 @@ fn print_run(args: &ReplayArgs, recording: &Recording, kind: FileKind) -> Result
     print_observations(run);
     print_end(run);
     print_commands(run);
-    for line in printer.named.without_result() {
+    for line in named.without_result() {
         println!("  no result before the run ended: {line}");
     }
     Ok(is_good)
@@ -354,18 +427,20 @@ fn describe_build(recorded: &str, own: &str) -> String {
 
 /// Runs a recording to its end and prints its events. Returns the first difference to the recording.
 fn follow_recording(
-    printer: &mut Printer<'_>,
+    printer: &RefCell<Printer>,
     recording: &Recording,
     replay: &mut Run,
 ) -> Result<Option<String>, String> {
     let mut last: Option<Checkpoint> = None;
     for checkpoint in recording.checkpoints.iter().chain([&recording.end]) {
-        let first_event = printer.seen;
-        let events = printer.follow(replay, last, checkpoint, recording)?;
-        if let Some(difference) = printer.difference.take() {
-            return Ok(Some(difference));
+        let first_event = if last.is_some() { printer.borrow().seen } else { 0 };
+        let is_reached = advance_to(replay, checkpoint, recording)?;
+        let mut printer = printer.borrow_mut();
+        let events = std::mem::take(&mut printer.recent);
+        if printer.difference.is_some() || printer.failure.is_some() {
+            return printer.finish();
         }
-        if replay.simulation().digest() != checkpoint.digest {
+        if !is_reached || replay.simulation().digest() != checkpoint.digest {
             return Ok(Some(describe_difference(checkpoint, last, &events, first_event)));
         }
         last = Some(*checkpoint);
@@ -376,7 +451,28 @@ fn follow_recording(
             "the run differs: this version refuses a command of the recording, after {at}"
         )));
     }
-    printer.finish()
+    printer.borrow_mut().finish()
+}
+
+/// Returns false as soon as the run has passed either the time or the timers of the checkpoint. A run that differs could
+/// take days to reach the other.
+fn advance_to(
+    replay: &mut Run,
+    checkpoint: &Checkpoint,
+    recording: &Recording,
+) -> Result<bool, String> {
+    let is_end = *checkpoint == recording.end;
+    let target = if is_end { recording.end_target() } else { SeekTarget::Timers(checkpoint.fired) };
+    loop {
+        let stop = replay
+            .advance(target, StopConditions::default(), || false)
+            .map_err(|e| e.to_string())?;
+        let now = replay.simulation().moment();
+        let has_passed = now.fired > checkpoint.fired || now.time_ns > checkpoint.time_ns;
+        if has_passed || stop != StopReason::Paused {
+            return Ok(!has_passed);
+        }
+    }
 }
 
 /// Says where the run differs from the recording.
@@ -393,7 +489,7 @@ fn describe_difference(
          The first difference is after timer {from} and event {first_event}. To find the event, write a trace of the \
          other run with --keep and compare with --compare. The events after that point:"
     );
-    for event in events.iter().take(20) {
+    for event in events {
         text += &format!("\n  {:>8} {} {}", event.seq, event.time, event.kind);
     }
     text
@@ -444,16 +540,11 @@ mod tests {
         let lines: Vec<String> = kept.lines().enumerate().map(changed).collect();
         fs::write(&trace, lines.join("\n")).expect("a writable folder");
         assert!(!replay("--compare"));
-        let args = args("--compare");
-        let mut printer = Printer::new(&args, &simulation.recording()).expect("a valid recording");
-        let events: Vec<Event> = kept
-            .lines()
-            .map(|line| serde_json::from_str(line).expect("events are valid JSON"))
-            .collect();
-        for event in &events {
-            printer.keep_and_compare(event).expect("the events can be compared");
-        }
-        let difference = printer.difference.expect("one event differs");
+        let mut again = Simulation::new(&Options::seeded(5)).expect("valid options");
+        let printer = Printer::attach(&args("--compare"), &mut again).expect("the trace exists");
+        again.advance(Duration::from_millis(300), Budget::UNBOUNDED);
+        let difference =
+            printer.borrow_mut().finish().expect("it is a trace").expect("one event differs");
         assert!(difference.contains(&format!("event {} is the first", at + 1)), "{difference}");
     }
 }

@@ -3,7 +3,7 @@
 use std::collections::VecDeque;
 
 use shardscope_sim::{
-    Answer, Change, ClientId, Command, Event, EventKind, Operation, Recording, WriteAnswer,
+    Answer, Change, ClientId, Command, Event, EventKind, Operation, Time, WriteAnswer,
 };
 
 use super::report::script_line;
@@ -11,6 +11,7 @@ use super::report::script_line;
 /// The client that carries out commands, in their order.
 const CLIENT: ClientId = ClientId(1);
 
+#[derive(Default)]
 pub(super) struct NamedOperations {
     /// The operations that have not begun, each with the time of its command.
     waiting: VecDeque<(u64, Command)>,
@@ -21,10 +22,10 @@ pub(super) struct NamedOperations {
 }
 
 impl NamedOperations {
-    pub(super) fn of(recording: &Recording) -> Self {
-        let commands = recording.commands.iter().filter(|it| it.command.operation().is_some());
-        let waiting = commands.map(|it| (it.time_ns, it.command.clone())).collect();
-        Self { waiting, unanswered: None, is_under_way: false, results: Vec::new() }
+    pub(super) fn note_command(&mut self, time: Time, command: &Command) {
+        if command.operation().is_some() {
+            self.waiting.push_back((time.as_nanos(), command.clone()));
+        }
     }
 
     /// The operations that have no result yet, as lines of a script.
@@ -36,9 +37,10 @@ impl NamedOperations {
     pub(super) fn note(&mut self, event: &Event) -> bool {
         match event.kind {
             EventKind::Invoked { client: CLIENT, key, operation, .. } => {
-                self.unanswered = self.waiting.pop_front_if(|(at_ns, command)| {
-                    *at_ns <= event.time.as_nanos() && command.operation() == Some((key, operation))
-                });
+                let is_it = |(_, command): &mut (u64, Command)| {
+                    command.operation() == Some((key, operation))
+                };
+                self.unanswered = self.waiting.pop_front_if(is_it);
                 self.is_under_way = self.unanswered.is_some();
                 false
             }

@@ -108,7 +108,7 @@ impl RunReport {
             own
         };
         Self {
-            same: (kind == FileKind::Recording).then_some(difference.is_none()),
+            same: (kind != FileKind::Script).then_some(difference.is_none()),
             difference,
             seed,
             digest,
@@ -212,7 +212,7 @@ pub(super) fn print_end(run: &Simulation) {
     }
 }
 
-fn not_done(run: &Simulation) -> impl Iterator<Item = CommandResult> {
+pub(super) fn not_done(run: &Simulation) -> impl Iterator<Item = CommandResult> {
     run.command_results().into_iter().filter(|it| it.result != Some(RequestResult::Done))
 }
 

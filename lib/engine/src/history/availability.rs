@@ -411,10 +411,16 @@ impl Availability {
         });
         let leaders: Vec<ReadyLeader> = leaders.flatten().flatten().collect();
         self.divide(&leaders);
-        for i in 0..self.segments.len() {
+        let mut leaders_of: Vec<Vec<&ReadyLeader>> = vec![Vec::new(); self.segments.len()];
+        for leader in &leaders {
+            let [first, end] =
+                [leader.range.start, leader.range.end].map(|key| self.segments_before(key));
+            leaders_of[first..end].iter_mut().for_each(|own| own.push(leader));
+        }
+        for (i, here) in leaders_of.iter().enumerate() {
             let segment = &mut self.segments[i];
             let before = segment.availability();
-            let mut here = leaders.iter().filter(|l| l.range.contains(segment.range.start));
+            let mut here = here.iter().copied();
             let reader = here.clone().next().copied();
             let was_readable = std::mem::replace(&mut segment.readable, reader.is_some());
             let writer = here.clone().find(|leader| leader.handover.is_none());
@@ -530,11 +536,15 @@ impl Availability {
         self.changes.iter().filter(|change| change.number >= from).cloned().collect()
     }
 
+    /// The number of segments that start before `key`.
+    fn segments_before(&self, key: Key) -> usize {
+        self.segments.partition_point(|segment| segment.range.start < key)
+    }
+
     /// Divides segments where a range starts or ends.
     fn divide(&mut self, leaders: &[ReadyLeader]) {
         for key in leaders.iter().flat_map(|leader| [leader.range.start, leader.range.end]) {
-            let inside = self.segments.iter().position(|s| s.range.split_at(key).is_some());
-            if let Some(i) = inside
+            if let Some(i) = self.segments_before(key).checked_sub(1)
                 && let Some((left, right)) = self.segments[i].range.split_at(key)
             {
                 let whole = self.segments[i];

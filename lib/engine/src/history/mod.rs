@@ -31,6 +31,7 @@ use crate::runtime::Time;
 use crate::view::{
     self, IncidentView, Interruption, OUTAGE_MIN_NS, Outage, OutcomeView, ShardView, Slowdown,
 };
+use shardscope_runtime::order::Order;
 
 /// The outages of a run, and the faults that caused them.
 pub struct OutageHistory {
@@ -148,7 +149,7 @@ impl OutageHistory {
     pub fn outages(&self, now: Time) -> Vec<Outage> {
         let mut all: Vec<Outage> =
             self.interruptions(now).iter().copied().map(Interruption::to_outage).collect();
-        all.sort_by_key(|outage| outage.to_ns.unwrap_or(u64::MAX));
+        all.order_by_key(|outage| outage.to_ns.unwrap_or(u64::MAX));
         all
     }
 

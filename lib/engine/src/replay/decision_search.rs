@@ -9,6 +9,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::{ConfidenceInterval, Question, ReplayOutcome};
+use shardscope_runtime::order::Order;
 
 /// The number of replays from a moment that the search needs before it draws a conclusion.
 const FIRST_SAMPLE: u32 = 8;
@@ -209,7 +210,7 @@ impl DecisionSearch {
 
     fn add(&mut self, moments: Vec<u64>) {
         self.points.extend(moments.into_iter().map(|at| DecisionPoint::new(Some(at))));
-        self.points.sort_by_key(|point| point.at_ns);
+        self.points.order_by_key(|point| point.at_ns);
         self.points.dedup_by_key(|point| point.at_ns);
     }
 }

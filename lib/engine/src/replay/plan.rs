@@ -23,7 +23,7 @@ use crate::moment::Moment;
 use crate::runtime::Time;
 use crate::script::{
     CAUGHT_UP, EventMatcher, HANDS_OVER, MessageMatcher, NodeBinding, PHASE_END, RoleSelector,
-    Script, ScriptStep,
+    Script, ScriptStep, Tolerance,
 };
 use crate::view::{Fault, IncidentView, Interruption};
 
@@ -287,7 +287,11 @@ impl<O: RunOptions> ReplayPlan<O> {
     pub fn summary(&self, seed: u64) -> Result<RunSummary, Error> {
         let (options, script) = self.for_seed(seed);
         let mut run = options.start()?;
-        drop(script.run(&mut run, WAIT_LIMIT));
+        drop(script.run_with(
+            &mut run,
+            WAIT_LIMIT,
+            Tolerance { allows_late: true, ..Tolerance::default() },
+        ));
         let run_on = RUN_ON.max(Duration::from_nanos(self.run_on_ns));
         run.advance_to(run.log().time() + run_on);
         Ok(RunSummary::of(&run))
@@ -345,13 +349,15 @@ impl<O: RunOptions> ReplayPlan<O> {
         let patience_ns = PATIENCE_NS.max(lease_ns.saturating_mul(4));
         let limit = WAIT_LIMIT.max(Duration::from_nanos(patience_ns));
         let now_ns = |run: &O::Cluster| run.log().time().as_nanos();
-        let refusal = script
-            .run_skipping(run, limit, self.skips_repairs, self.event_patience())
-            .err()
-            .map(|error| {
-                let text = describe_refusal(error, script);
-                ReplayEvent { time_ns: now_ns(run), text }
-            });
+        let tolerance = Tolerance {
+            allows_late: true,
+            skips_repairs: self.skips_repairs,
+            patience: self.event_patience(),
+        };
+        let refusal = script.run_with(run, limit, tolerance).err().map(|error| {
+            let text = describe_refusal(error, script);
+            ReplayEvent { time_ns: now_ns(run), text }
+        });
         let advance = |run: &mut O::Cluster, until_ns| {
             run.advance_to(Time::from_nanos(until_ns).min(run.log().time() + CHECK_INTERVAL));
         };

@@ -7,6 +7,7 @@ use crate::cluster::RunOptions;
 use crate::command::Command;
 use crate::error::{Error, ScriptError};
 use crate::script::{changed_options, command_text, option_text};
+use shardscope_runtime::order::Order;
 
 /// The options that change the cluster's behaviour or speed. The others describe its size or its load: the search for
 /// causes does not test those, and the report names them.
@@ -117,7 +118,7 @@ impl<O: RunOptions> ReplayPlan<O> {
         };
         let numbered = (1..).zip(commands.chain(faults).chain(options));
         let mut all: Vec<Removal> = numbered.filter_map(removal).collect();
-        all.sort_by_key(|removal| removal.time_ns);
+        all.order_by_key(|removal| removal.time_ns);
         all
     }
 

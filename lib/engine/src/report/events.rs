@@ -11,6 +11,7 @@ use crate::event::{Event, EventKind, PlacementStep, Role};
 use crate::runtime::Time;
 use crate::time_text::clock;
 use crate::view::Interruption;
+use shardscope_runtime::order::Order;
 
 /// All shards have their first leaders by this time.
 const START_NS: u64 = 100_000_000;
@@ -58,7 +59,7 @@ impl Facts {
             }
         }
         // What happened at the same time stays in this order: a fault comes before its effect.
-        events.sort_by_key(|event| event.0);
+        events.order_by_key(|event| event.0);
         let timeline = Timeline::new(self);
         text.extend(left_out(timeline.omitted_rows, "timeline row"));
         let rows = events.iter().map(|(at_ns, _, text)| vec![clock(*at_ns), text.clone()]);

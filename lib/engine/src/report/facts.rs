@@ -9,6 +9,7 @@ use crate::replay::SLOW_OPERATION_NS;
 use crate::statements::{joined, keys_text, number};
 use crate::time_text::{clock, span};
 use crate::view::{IncidentView, Interruption, Slowdown};
+use shardscope_runtime::order::Order;
 
 /// The facts about a run's failures.
 #[derive(Default)]
@@ -152,10 +153,10 @@ impl Facts {
                 describe_slowdown(slow),
             ));
         }
-        findings.sort_by_key(|(severity, ..)| *severity);
+        findings.order_by_key(|(severity, ..)| *severity);
         // Readers assume that two sentences are in chronological order.
         let mut worst = findings.split_off(findings.len().saturating_sub(2));
-        worst.sort_by_key(|(_, from_ns, _)| *from_ns);
+        worst.order_by_key(|(_, from_ns, _)| *from_ns);
         let worst: Vec<String> = worst.into_iter().map(|(.., text)| text).collect();
         match &self.clients {
             _ if !worst.is_empty() => worst.join(". "),
@@ -188,7 +189,7 @@ impl Facts {
         };
         let mut all: Vec<_> = self.failures.iter().map(interruption).collect();
         all.extend(self.slowdowns.iter().map(slowdown));
-        all.sort_by_key(|(at_ns, _)| *at_ns);
+        all.order_by_key(|(at_ns, _)| *at_ns);
         all
     }
 }

@@ -6,6 +6,7 @@ use super::text::{ROWS_MAX, VIOLATIONS_MAX, counted, left_out, table};
 use crate::history::OperationCounts;
 use crate::time_text::{clock, span};
 use crate::view::{Interruption, OUTAGE_MIN_NS};
+use shardscope_runtime::order::Order;
 
 /// First and last key, whether it was measured, and all such interruptions.
 type Row<'a> = ((u64, u64, bool), Vec<&'a Interruption>);
@@ -55,7 +56,7 @@ impl Facts {
         let lengths = |all: &[&Interruption]| -> Vec<u64> {
             all.iter().map(|one| one.lasted_ns(self.now_ns)).collect()
         };
-        rows.sort_by_key(|((_, _, is_measured), all)| {
+        rows.order_by_key(|((_, _, is_measured), all)| {
             (!is_measured, u64::MAX - lengths(all).into_iter().sum::<u64>())
         });
         let row = |((first, last, is_measured), all): &Row<'_>| {

@@ -8,6 +8,7 @@ use crate::id::{NodeId, ShardId};
 use crate::script::{Script, changed_options};
 use crate::traffic::{ExternalPeer, Traffic};
 use crate::view::{DiskFault, Fault, IncidentView};
+use shardscope_runtime::order::Order;
 
 const MS: u64 = 1_000_000;
 /// Maximum number of options and commands that a sentence names.
@@ -60,7 +61,7 @@ pub(super) fn commands_of_recording(faults: &[IncidentView]) -> Vec<(u64, Comman
             all.extend(end);
         }
     }
-    all.sort_by_key(|(at_ns, _)| *at_ns);
+    all.order_by_key(|(at_ns, _)| *at_ns);
     all
 }
 

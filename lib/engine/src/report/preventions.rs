@@ -10,6 +10,7 @@ use crate::replay::{
 use crate::time_text::{seconds, span};
 use crate::view::OUTAGE_MIN_NS;
 use crate::words::list;
+use shardscope_runtime::order::Order;
 
 const NOTHING: &str = "None of these changes clearly helps.";
 
@@ -108,7 +109,7 @@ pub(super) fn section(
         let helps = |one: &Trial| {
             2 * one.after.summary.counted > before.summary.counted && helps(symptom, one)
         };
-        sorted.sort_by_key(|one| if helps(one) { harm(symptom, &one.after) } else { u64::MAX });
+        sorted.order_by_key(|one| if helps(one) { harm(symptom, &one.after) } else { u64::MAX });
         text = advice(symptom, &sorted[..sorted.partition_point(|one| helps(one))]);
         let unsure = sorted.iter().filter(|one| !helps(one) && seems_to_help(symptom, one));
         let unsure: Vec<String> = unsure.map(|one| format!("\"{}\"", one.measure.name)).collect();

@@ -4,6 +4,7 @@ use super::facts::Facts;
 use crate::statements::BEGAN_IN_MERGE;
 use crate::time_text::{clock, span};
 use crate::view::{Fault, IncidentView, Interruption, OUTAGE_MIN_NS, Outage};
+use shardscope_runtime::order::Order;
 
 /// Sentences about the course of one interruption.
 pub(super) fn describe(outage: &Interruption, facts: &Facts) -> Vec<String> {
@@ -52,7 +53,7 @@ pub(super) fn describe(outage: &Interruption, facts: &Facts) -> Vec<String> {
     );
     steps.extend([lost, campaign, led].into_iter().flatten());
     steps.retain(|(ns, _)| (from_ns..=to_ns).contains(ns));
-    steps.sort_by_key(|(ns, _)| *ns);
+    steps.order_by_key(|(ns, _)| *ns);
     if outage.is_measured() && !outage.is_open() && !outage.is_abandoned {
         let is_early = state.to_ns.is_none_or(|ns| ns > to_ns + OUTAGE_MIN_NS);
         let although = if is_early {

@@ -6,6 +6,7 @@ use super::facts::Facts;
 use super::files::escape;
 use crate::time_text::clock;
 use crate::view::{IncidentView, Interruption};
+use shardscope_runtime::order::Order;
 
 const WIDTH: u64 = 720;
 /// The width of the labels on the left.
@@ -53,8 +54,8 @@ impl<'a> Timeline<'a> {
         };
         let omitted_rows = ranges.len().saturating_sub(ROWS_MAX);
         let mut harms: Vec<_> = ranges.into_iter().map(|range| (harm(range.0), range)).collect();
-        harms.sort_by_key(|(harm, _)| *harm);
-        harms[omitted_rows..].sort_by_key(|(_, range)| *range);
+        harms.order_by_key(|(harm, _)| *harm);
+        harms[omitted_rows..].order_by_key(|(_, range)| *range);
         let row = |&(_, (first, last)): &(_, (u64, u64))| {
             let name = if facts.has_keys { format!("{first}–{last}") } else { "writes".into() };
             let look = |one: &Interruption| if one.is_measured() { OUTAGE } else { NO_LEADER };

@@ -27,7 +27,6 @@ pub struct Run<C> {
     script: Option<ScriptRunner>,
     /// The script that the last one has replaced. It continues if that one is undone.
     replaced_script: Option<ScriptRunner>,
-    script_warning: Option<String>,
     /// Since when the script has been waiting for an event, a leader or a message.
     waits_since: Option<Time>,
     /// The later commands of this branch, each with its index among all commands. Commands from
@@ -145,7 +144,6 @@ impl<C: SimulatedCluster> Run<C> {
             simulation: options.start()?,
             script: None,
             replaced_script: None,
-            script_warning: None,
             waits_since: None,
             scheduled: VecDeque::new(),
             by_script: Vec::new(),
@@ -172,6 +170,12 @@ impl<C: SimulatedCluster> Run<C> {
     #[must_use]
     pub fn simulation(&self) -> &C {
         &self.simulation
+    }
+
+    /// For watching the simulation. A command or a step through it would escape the schedule.
+    #[doc(hidden)]
+    pub fn simulation_mut(&mut self) -> &mut C {
+        &mut self.simulation
     }
 
     /// The simulation alone, without scheduled commands and scripts.
@@ -276,13 +280,6 @@ impl<C: SimulatedCluster> Run<C> {
         }
     }
 
-    /// Names the first line of the last script that has run later than it says.
-    #[must_use]
-    #[doc(hidden)]
-    pub fn script_warning(&self) -> Option<&str> {
-        self.script_warning.as_deref()
-    }
-
     /// Says what a script waits for, if that takes unusually long. A phase explains its own delay.
     #[must_use]
     #[doc(hidden)]
@@ -299,7 +296,7 @@ impl<C: SimulatedCluster> Run<C> {
     }
 
     fn start_script(&mut self, script: Script) {
-        (self.script_warning, self.waits_since) = (None, None);
+        self.waits_since = None;
         self.replaced_script =
             self.script.replace(ScriptRunner::new(script.clone(), &self.simulation));
         self.scripts.push(StartedScript {
@@ -342,7 +339,8 @@ impl<C: SimulatedCluster> Run<C> {
     /// Advances to a target. Calls `has_time` periodically, and pauses once it returns false.
     ///
     /// # Errors
-    /// [`Error::Script`] names the line whose command is refused; the script ends there.
+    /// [`Error::Script`] names the line whose command is refused; the script ends there. It also names a line that has
+    /// missed its `at` time, and the next call runs that line.
     /// [`Error::Replay`] means that a scheduled command is refused.
     pub fn advance(
         &mut self,
@@ -451,9 +449,6 @@ impl<C: SimulatedCluster> Run<C> {
             limit = limit.min(Time::from_nanos(time_ns));
         }
         let next = self.script.as_mut().map(|script| script.next_step(&self.simulation));
-        if matches!(next, Some(NextStep::Run(_))) && self.script_warning.is_none() {
-            self.script_warning = self.script.as_ref().and_then(ScriptRunner::warning);
-        }
         let since = self.waits_since.unwrap_or(Time::from_nanos(now.time_ns));
         self.waits_since = matches!(next, Some(NextStep::WaitForEvent)).then_some(since);
         match next {
@@ -462,6 +457,10 @@ impl<C: SimulatedCluster> Run<C> {
             Some(NextStep::Finished) => {
                 self.end_script();
                 Ok(Some(limit))
+            }
+            Some(NextStep::Late(ScriptError { line, reason })) => {
+                let reason = format!("{reason}. If you continue, the line runs late");
+                Err(ScriptError { line, reason }.into())
             }
             Some(NextStep::Refuse(error)) => {
                 self.end_refused_script();

@@ -5,6 +5,7 @@ use std::fmt::Write as _;
 use super::{MessageMatcher, quoted_text, syntax};
 use crate::cluster::TimedCommand;
 use crate::command::Command;
+use shardscope_runtime::order::Order;
 
 /// Readable scripts round times up to a millisecond. Rounding down could put a command before something that it needs,
 /// such as the end of a phase.
@@ -65,7 +66,7 @@ impl ScriptWriter {
     /// The script, in the order of its times. `title` is '' if it has none.
     pub(crate) fn finish(mut self, title: &str) -> String {
         // The commands are in order, so only the few captions of a scenario move.
-        self.lines.sort_by_key(|(time_ns, _)| *time_ns);
+        self.lines.order_by_key(|(time_ns, _)| *time_ns);
         let mut text = String::new();
         if !title.is_empty() {
             writeln!(text, "title {}", quoted_text::quote(title)).expect("text");

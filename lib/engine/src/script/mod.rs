@@ -122,6 +122,17 @@ impl ScriptStep {
     }
 }
 
+/// How far a replay with another seed may deviate from its script.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct Tolerance {
+    /// A line may miss its `at` time.
+    pub(crate) allows_late: bool,
+    /// A refused command that ends a fault is ignored.
+    pub(crate) skips_repairs: bool,
+    /// The script continues without an event that takes longer.
+    pub(crate) patience: Option<Duration>,
+}
+
 impl EventMatcher {
     /// Whether this event is selected.
     #[must_use]
@@ -220,41 +231,29 @@ impl Script {
     /// Runs the whole script in `simulation`. A wait for an event or a phase takes at most `limit`.
     ///
     /// # Errors
-    /// [`Error::Script`] names the line whose command is refused; [`Error::TimedOut`] names the
+    /// [`Error::Script`] names the line whose command is refused or misses its `at` time; [`Error::TimedOut`] names the
     /// event that did not happen.
     pub fn run<C: SimulatedCluster>(
         &self,
         simulation: &mut C,
         limit: Duration,
     ) -> Result<(), Error> {
-        self.run_with_warning(simulation, limit).map(drop)
+        self.run_with(simulation, limit, Tolerance::default())
     }
 
-    /// Like [`run`](Self::run), but also returns a warning if a line has run later than it says.
-    #[doc(hidden)]
-    pub fn run_with_warning<C: SimulatedCluster>(
+    /// Like [`run`](Self::run), but tolerates some deviations.
+    pub(crate) fn run_with<C: SimulatedCluster>(
         &self,
         simulation: &mut C,
         limit: Duration,
-    ) -> Result<Option<String>, Error> {
-        self.run_skipping(simulation, limit, false, None)
-    }
-
-    /// Like [`run`](Self::run). With `skips_repairs`, a refused command that ends a fault is ignored. With
-    /// `patience`, the script continues without an event that takes longer.
-    pub(crate) fn run_skipping<C: SimulatedCluster>(
-        &self,
-        simulation: &mut C,
-        limit: Duration,
-        skips_repairs: bool,
-        patience: Option<Duration>,
-    ) -> Result<Option<String>, Error> {
+        Tolerance { allows_late, skips_repairs, patience }: Tolerance,
+    ) -> Result<(), Error> {
         self.check_nodes(simulation.options().nodes())?;
         let mut runner = ScriptRunner::new(self.clone(), simulation);
         let mut since = simulation.log().time();
         loop {
             match runner.next_step(simulation) {
-                NextStep::Finished => return Ok(runner.warning()),
+                NextStep::Finished => return Ok(()),
                 NextStep::WaitUntil(time) => {
                     simulation.advance_to(time);
                 }
@@ -275,7 +274,8 @@ impl Script {
                     simulation.fire(since + limit);
                     continue;
                 }
-                NextStep::Refuse(error) => return Err(error.into()),
+                NextStep::Late(_) if allows_late => {}
+                NextStep::Late(error) | NextStep::Refuse(error) => return Err(error.into()),
                 NextStep::Run(ScriptStep { line, command, .. }) => {
                     let is_optional =
                         skips_repairs && command.as_ref().is_some_and(Command::is_repair);

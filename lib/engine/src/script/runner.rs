@@ -43,8 +43,8 @@ pub(crate) struct ScriptRunner {
     exchanged: Vec<(NodeId, NodeId)>,
     /// The waits for events since the last command.
     waits: Vec<EventWait>,
-    /// The lines whose time had passed when their turn came, each with that time and the time at which it ran.
-    late: Vec<(u32, Time, Time)>,
+    /// Whether [`NextStep::Late`] has been returned for the next step.
+    is_known_late: bool,
 }
 
 /// What a script does next.
@@ -56,6 +56,8 @@ pub(crate) enum NextStep {
     WaitUntil(Time),
     /// Wait for an event, a leader or a message.
     WaitForEvent,
+    /// The next step has missed the time that it names. If the caller asks again, the step runs anyway.
+    Late(ScriptError),
     /// Stop: the script cannot continue.
     Refuse(ScriptError),
     /// Stop: the script has ended.
@@ -73,19 +75,8 @@ impl ScriptRunner {
             is_in_phase: false,
             exchanged: Vec::new(),
             waits: Vec::new(),
-            late: Vec::new(),
+            is_known_late: false,
         }
-    }
-
-    /// Names the first line that has run late.
-    pub(crate) fn warning(&self) -> Option<String> {
-        let ((line, due, ran), others) = self.late.split_first()?;
-        let others = match others.len() {
-            0 => String::new(),
-            1 => "; one more line was late".into(),
-            count => format!("; {count} more lines were late"),
-        };
-        Some(format!("line {line} ran at {ran}, because {due} had already passed{others}"))
     }
 
     /// What the next step waits for, in words.
@@ -135,6 +126,11 @@ impl ScriptRunner {
         while self.steps.iter().all(only_waits) {
             match self.find_next_step(simulation) {
                 NextStep::Run(_) => {}
+                NextStep::Late(_) => {
+                    // `next_step` has to report it.
+                    self.is_known_late = false;
+                    return false;
+                }
                 next => return next == NextStep::Finished,
             }
         }
@@ -177,6 +173,11 @@ impl ScriptRunner {
         if simulation.log().time() < at || is_more_due() {
             return NextStep::WaitUntil(at);
         }
+        if let Some(reason) = self.find_delay(due, simulation) {
+            self.is_known_late = true;
+            return NextStep::Late(ScriptError { line: self.steps[0].line, reason });
+        }
+        let step = &self.steps[0];
         let message = step.message.map(|message| self.find_message(message, simulation));
         if message == Some(None) {
             return NextStep::WaitForEvent;
@@ -186,7 +187,7 @@ impl ScriptRunner {
             return waits;
         }
         let step = &self.steps[0];
-        self.late.extend((due < at).then_some((line, due, at)));
+        self.is_known_late = false;
         if let Some(phase) = missing_phase(step, simulation) {
             let earlier = ScriptStep { command: Some(Command::Phase { phase }), ..step.clone() };
             // The step itself comes after the end of the earlier phase.
@@ -218,6 +219,23 @@ impl ScriptRunner {
         self.seen = simulation.log().moment().event;
         self.is_in_phase = matches!(step.command, Some(Command::NextPhase | Command::Phase { .. }));
         NextStep::Run(step)
+    }
+
+    /// Says why the next step cannot run at its `at` time. A caption may come late, because it changes nothing.
+    fn find_delay(&self, due: Time, simulation: &impl SimulatedCluster) -> Option<String> {
+        let step = &self.steps[0];
+        if step.at_ns.is_none() || step.is_narration() || self.is_known_late {
+            return None;
+        }
+        if due < self.since {
+            return Some(format!(
+                "it cannot run at {due}, because the script gets to it only at {}. Lines run in order, so each \
+                 `wait` or `for` delays all later ones",
+                self.since
+            ));
+        }
+        let is_unfilled = step.cast.is_some_and(|cast| find_node(cast.is, simulation).is_none());
+        is_unfilled.then(|| format!("it cannot run at {due}, because no node has that role then"))
     }
 
     /// Looks at the new events. Returns whether the next step still waits for its own.

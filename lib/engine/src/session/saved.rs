@@ -121,7 +121,12 @@ impl<C: SimulatedCluster> Session<C> {
             Ok(recording) => {
                 let mut session = Self::open(&recording)?;
                 let Some(field) = SessionField::read(text)? else { return Ok((session, None)) };
-                match field.branches {
+                // If somebody has edited the commands, they count, as they do in `shardscope run`.
+                let is_unedited = |tree: &BranchTree| {
+                    let given = tree.current().given.iter().map(|given| &given.timed);
+                    given.eq(&recording.commands)
+                };
+                match field.branches.filter(|tree| tree.check().is_err() || is_unedited(tree)) {
                     Some(tree) => session.tree = tree,
                     None => session.tree.set_scripts(field.scripts, &field.by_script),
                 }

@@ -3,6 +3,7 @@
 use crate::cluster::TimedCommand;
 use crate::command::Command;
 use crate::view::{CaptionView, PhaseView, ScenarioView, set_title};
+use shardscope_runtime::order::Order;
 
 /// Maximum number of captions in a view. Older ones are left out.
 const CAPTIONS_MAX: usize = 100;
@@ -39,5 +40,5 @@ pub fn add_own_captions(
     let mut own: Vec<CaptionView> = own.collect();
     own.reverse();
     captions.append(&mut own);
-    captions.sort_by_key(|caption| caption.shown_ns);
+    captions.order_by_key(|caption| caption.shown_ns);
 }

@@ -13,7 +13,7 @@ pub enum RequestResult {
     Cancelled(String),
     /// Another change has taken its place.
     Replaced(String),
-    /// Placement has lost its record of the request.
+    /// Placement has lost its record of the request, or has not seen whether a transfer took place.
     Unknown,
 }
 
@@ -36,7 +36,7 @@ impl RequestResult {
             Self::Refused(reason) => ("refused", Some(reason)),
             Self::Cancelled(reason) => ("cancelled", Some(reason)),
             Self::Replaced(reason) => ("replaced", Some(reason)),
-            Self::Unknown => ("unknown", Some("placement has lost its record of the command")),
+            Self::Unknown => ("unknown", Some("placement has lost track of the command")),
         }
     }
 }

@@ -11,6 +11,7 @@ use super::context::{self, Entered};
 use super::ready::TaskId;
 use super::tasks::{BoxTask, PolledTask};
 use super::{Owner, Runtime};
+use crate::order::Order;
 
 /// Maximum number of polls at one instant of virtual time. More polls indicate a livelock. A busy instant of a large
 /// cluster needs a few thousand.
@@ -121,7 +122,7 @@ impl Runtime {
 
     fn describe_livelock(&self, busiest: &BTreeMap<TaskId, u64>) -> String {
         let mut by_polls: Vec<_> = busiest.iter().map(|(&id, &polls)| (polls, id)).collect();
-        by_polls.sort_by_key(|most| Reverse(*most));
+        by_polls.order_by_key(|most| Reverse(*most));
         let mut text = format!(
             "livelock at {}: {POLLS_PER_INSTANT_MAX} polls and tasks still wake each other; \
              of the last {POLLS_SAMPLED}",

@@ -10,6 +10,7 @@ use std::task::Waker;
 
 use super::context::Owner;
 use super::ready::{ExternalWakes, TaskId, TaskWaker};
+use crate::order::Order;
 
 /// A task's future.
 pub(super) type BoxTask = Pin<Box<dyn Future<Output = ()>>>;
@@ -154,7 +155,7 @@ impl TaskTable {
             removed.push(task);
             self.free_slot(u32::try_from(index).expect("insert made the index from a u32"));
         }
-        removed.sort_unstable_by_key(|task| task.serial);
+        removed.order_by_key(|task| task.serial);
         removed.into_iter().map(|task| (task.owner, task.future)).collect()
     }
 

@@ -9,6 +9,7 @@ use std::time::Duration;
 use super::{Payload, SimulatedWire};
 use crate::event::{DropReason, EventKind};
 use crate::id::NodeId;
+use crate::order::Order;
 use crate::traffic::{Endpoint, ExternalPeer, LinkFaults, Traffic};
 
 /// The faults of a link or of part of its traffic.
@@ -240,7 +241,7 @@ impl<P: Payload> SimulatedWire<P> {
             });
             (faults[at].slow_ns, faults[at].lossy) = (link.slow_ns, link.lossy);
         }
-        faults.sort_by_key(|fault| fault.traffic);
+        faults.order_by_key(|fault| fault.traffic);
         faults
     }
 

@@ -11,6 +11,7 @@ use crate::view::{
 use shardscope_core::event::{EntryKind, MergeStep, Role};
 use shardscope_core::id::{NodeId, ReplicaAddress, ReplicaId};
 use shardscope_core::key::Descriptor;
+use shardscope_core::order::Order;
 use shardscope_core::placement::LEARNER_LAG_MAX;
 use shardscope_core::raft::RaftStatus;
 use shardscope_core::replica::{LogTail, ReplicaStatus};
@@ -33,7 +34,7 @@ pub(super) fn replica_views(
         }
     }
     // Sorted before the views are made, because views are far larger.
-    shown.sort_by_key(|(place, _)| *place);
+    shown.order_by_key(|(place, _)| *place);
     let view = |(_, shown): (_, Shown<'_>)| match shown {
         Shown::Live(r) => replica_view(r, snapshot, votes, simulated),
         Shown::Asleep(r) => r.clone(),
@@ -135,7 +136,7 @@ fn time_left(
 
 /// The end of each log, by shard and node.
 pub(super) fn log_views(mut tails: Vec<LogTail>) -> Vec<LogView> {
-    tails.sort_by_key(|tail| place(tail.address));
+    tails.order_by_key(|tail| place(tail.address));
     tails.into_iter().map(log_view).collect()
 }
 
