@@ -2,7 +2,8 @@
 // frames while nothing changes. Also measures the script time of each frame.
 
 import { Serving } from './controls/serving.js';
-import { Pacing } from './engine/pacing.js';
+import { FOLLOWED_SPEED, Pacing } from './engine/pacing.js';
+import { watchFrame } from './in-view.js';
 
 /** @import { Caller } from './engine/client.js' */
 /** @import { Session } from './session.js' */
@@ -16,8 +17,10 @@ const TRAIL_MS = 60;
  * that changes faster. After a user action, the next frame draws all of them.
  */
 const PANELS_A_FRAME = 2;
-/** With more shards than this, views and panels are expensive, so only every second frame updates them. */
+/** Views and panels are expensive. With more shards than this, or while the page waits, only every second frame updates them. */
 const FEW_SHARDS = 16;
+/** While the page waits for a click, messages move slowly. A pause of this length leaves about 30 frames a second. */
+const WAITING_PAUSE_MS = 30;
 /** Frames kept for the statistics. */
 const FRAMES_MAX = 2400;
 
@@ -46,10 +49,30 @@ export class Loop {
     /** @type {number[]} */
     this.frames = [];
     this.frame = this.frame.bind(this);
-    store.changed = () => this.wake();
+    /** The timer that requests the next frame, while the page waits; otherwise 0. */
+    this.pause = 0;
+    /** The virtual time that has been drawn since the waiting cluster last served. */
+    this.unservedNs = 0;
+    store.changed = () => {
+      if (store.acted || this.pause === 0) this.wake();
+    };
+    /** Since when the page's frame has been out of view; `null` while it is in view. The run rests meanwhile. */
+    /** @type {number | null} */
+    this.awaySinceMs = null;
+    /** The time that it has been away before. That does not count as time for reading. */
+    this.awayMs = 0;
+    watchFrame((isInView) => {
+      const now = performance.now();
+      this.awayMs += now - (this.awaySinceMs ?? now);
+      this.awaySinceMs = isInView ? null : now;
+      if (!isInView) session.rest();
+      this.wake();
+    });
   }
 
   wake() {
+    clearTimeout(this.pause);
+    this.pause = 0;
     if (this.isRequested) return;
     this.isRequested = true;
     requestAnimationFrame(this.frame);
@@ -63,10 +86,15 @@ export class Loop {
     const elapsed = Math.min(100, at - this.last);
     this.last = at;
     const wasServing = state.isServing;
+    const isAway = this.awaySinceMs !== null;
     state.isServing = this.serving.isOn(state);
-    const isMoving = state.playing || state.isServing;
+    const isMoving = (state.playing || state.isServing) && !isAway;
     if (state.view) {
-      state.speed = this.pacing.speed(state, at / 1000, this.session.willPause);
+      state.speed = this.pacing.speed(
+        state,
+        ((this.awaySinceMs ?? at) - this.awayMs) / 1000,
+        this.session.willPause,
+      );
       state.drawnNs = drawnTime(
         state.drawnNs,
         state.view.timeNs,
@@ -74,9 +102,11 @@ export class Loop {
         state.speed,
       );
     }
-    this.isLight = !this.isLight && (state.view?.shards.length ?? 0) > FEW_SHARDS;
-    if (state.playing && !document.hidden && !this.isLight) this.session.poll(this.pacing.limitNs);
-    if (state.isServing) this.session.serve(elapsed * 1e6 * state.speed);
+    const isSlow = state.isServing && state.speed <= FOLLOWED_SPEED;
+    this.isLight = !this.isLight && (isSlow || (state.view?.shards.length ?? 0) > FEW_SHARDS);
+    if (isMoving && state.playing && !document.hidden && !this.isLight)
+      this.session.poll(this.pacing.limitNs);
+    if (isMoving && state.isServing) this.#serve(elapsed * 1e6 * state.speed);
     for (const part of this.scene) part.update(state);
     const inTurn = this.isLight ? 0 : PANELS_A_FRAME;
     const isSteady = isMoving && !this.store.acted && wasServing === state.isServing;
@@ -86,7 +116,8 @@ export class Loop {
       this.panels[this.nextPanel]?.update(state);
       this.nextPanel = (this.nextPanel + 1) % this.panels.length;
     }
-    if (isMoving) this.wake();
+    if (isMoving && isSlow) this.pause = setTimeout(() => this.wake(), WAITING_PAUSE_MS);
+    else if (isMoving) this.wake();
     this.#measure(performance.now() - start);
   }
 
@@ -95,6 +126,14 @@ export class Loop {
     const sorted = [...this.frames].sort((a, b) => a - b);
     const at = (/** @type {number} */ part) => sorted[Math.floor((sorted.length - 1) * part)] ?? 0;
     return { frames: sorted.length, p50: at(0.5), p95: at(0.95), max: at(1) };
+  }
+
+  /** @param {number} stepNs */
+  #serve(stepNs) {
+    this.unservedNs += stepNs;
+    if (this.isLight) return;
+    this.session.serve(this.unservedNs);
+    this.unservedNs = 0;
   }
 
   /** @param {number} drawMs */

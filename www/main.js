@@ -18,10 +18,12 @@ import { wireTheme } from './controls/theme.js';
 import { Tools } from './controls/tools.js';
 import { byId, surviveTranslation } from './dom.js';
 import { EngineClient } from './engine/client.js';
-import { engineSource, hasFilm, isOwnApplication, ownSeed } from './engine/embedded.js';
+import { engineSource } from './engine/download.js';
+import { embeddedFirstView, hasFilm, isOwnApplication, ownSeed } from './engine/embedded.js';
 import { COMMANDS, isLive, LiveClient } from './engine/live.js';
 import { SPEEDS } from './engine/pacing.js';
 import { sentenceOf } from './format.js';
+import { whenNearWindow } from './in-view.js';
 import { Loop } from './loop.js';
 import { selectionFor } from './selection.js';
 import { Session } from './session.js';
@@ -125,6 +127,13 @@ function firstSeed() {
   return ownSeed() || SEED;
 }
 
+/** Whether the URL names no other run than the four phases with the default seed, at their start. */
+function asksForDefaultRun() {
+  const namesRun = ['shards', 'scenario', 'script'].some((name) => address.has(name));
+  const hasOwnSource = isOwnApplication() || hasFilm();
+  return !(namesRun || hasOwnSource || location.hash) && (address.get('seed') ?? SEED) === SEED;
+}
+
 /**
  * Starts the run that the URL asks for, or else the default one.
  * @param {Store} store
@@ -152,13 +161,26 @@ async function startRun(store, session, addressBar, entries) {
  * @param {BrowserHistory} entries
  */
 async function load(store, session, client, addressBar, dialogs, entries) {
-  const versions = await orShowProblem(store, () => client.call('load', engineSource()));
-  if (!versions) return;
-  const units = isOwnApplication() || hasFilm() ? [] : await client.call('course');
-  store.set({ versions, units, commands: await client.call('commands') });
-  // Load the dialogs while the worker prepares the run.
+  const onProgress = (/** @type {number} */ percent) => {
+    if (percent !== store.state.loadedPercent) store.set({ loadedPercent: percent });
+  };
+  const loading =
+    client instanceof EngineClient
+      ? client.load(engineSource(onProgress))
+      : client.call('load', '');
+  const first = asksForDefaultRun() && !entries.mayRestore ? embeddedFirstView() : null;
+  store.set({ loadedPercent: 0, ...(first && { units: first.units, commands: first.commands }) });
+  const started = first && session.startFrom(first.report, SEED);
   dialogs.load();
-  await orShowProblem(store, () => startRun(store, session, addressBar, entries));
+  const versions = await orShowProblem(store, () => loading);
+  if (versions) store.set({ versions });
+  if (started) await started;
+  else if (versions) {
+    const units = isOwnApplication() || hasFilm() ? [] : await client.call('course');
+    store.set({ units, commands: await client.call('commands') });
+    await orShowProblem(store, () => startRun(store, session, addressBar, entries));
+  }
+  store.set({ loadedPercent: null });
   const notice = describeUnknownParameters();
   if (notice) store.set({ notice });
 }
@@ -202,6 +224,7 @@ async function main() {
     store.set({ chosenSpeed: 1, commands: COMMANDS });
   }
 
+  await whenNearWindow();
   const client = await createClient(store, live);
   if (isOwnApplication()) attachToApplication();
   const session = new Session(store, client);
@@ -263,7 +286,9 @@ async function main() {
   // A hidden tab gets no animation frames, but the page must be drawn before it reports that it
   // is ready.
   loop.frame(performance.now());
-  document.body.dataset.ready = String(store.state.view !== null);
+  document.body.dataset.ready = String(
+    store.state.view !== null && (live || store.state.versions !== null),
+  );
   return undefined;
 }
 

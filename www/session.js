@@ -104,6 +104,20 @@ export class Session {
     return this.#replaceRun(how, 'start', seed, null, shards || null, opening);
   }
 
+  /**
+   * Shows the default run before the engine has loaded. The user's actions wait until the engine has taken over.
+   * @param {Report} report what the engine will say about this seed
+   * @param {string} seed
+   */
+  startFrom(report, seed) {
+    const { store } = this;
+    store.receive(report);
+    store.set({ startOptions: { scenario: '', shards: 0, script: '' } });
+    this.wait();
+    this.lastAction = this.#show(this.client.call('start', seed, null, null, FIRST_VIEW));
+    return this.lastAction;
+  }
+
   /** @param {Load} load */
   startWithLoad(load) {
     return this.#orShowProblem(this.#replaceRun({ waits: true }, 'startWithLoad', load));
@@ -275,6 +289,13 @@ export class Session {
     }
   }
 
+  /** Keeps the playing run at its time until the next poll. */
+  rest() {
+    const { playing, chosenSpeed } = this.store.state;
+    if (playing)
+      this.#show(this.client.call('poll', 0, chosenSpeed === 0, Number.POSITIVE_INFINITY));
+  }
+
   /** Lets the cluster keep serving, if nothing but a click can come next. */
   wait() {
     const { state } = this.store;
@@ -286,7 +307,7 @@ export class Session {
   }
 
   /**
-   * Advances the waiting cluster. loop.js calls this once a frame.
+   * Advances the waiting cluster. Called by loop.js.
    * @param {number} byNs
    */
   async serve(byNs) {
@@ -630,6 +651,9 @@ export class Session {
    * @returns {Promise<T>}
    */
   #inTurn(action) {
+    const { view, versions, loadedPercent } = this.store.state;
+    if (view && !versions && loadedPercent !== null)
+      this.store.set({ notice: 'This happens as soon as the cluster has loaded' });
     const done = this.lastAction.then(action);
     this.lastAction = done.catch(() => {});
     return done;

@@ -149,6 +149,7 @@ export class Store {
       earlierVersion: { problem: '', address: '' },
       notice: '',
       seekingNs: 0,
+      loadedPercent: null,
       panic: null,
       isOpening: false,
       reducedMotion: false,
@@ -200,8 +201,10 @@ export class Store {
     state.nextSentenceNs = report.nextSentenceNs ?? null;
     if (scriptError) state.problem = scriptError;
     state.seenCaptions = withCaptions(state.seenCaptions, shownCaptions(report));
-    this.set({ view, playing, isLagging, headNs, isRunningScript, commandCount, seekingNs: 0 });
+    const patch = { view, playing, isLagging, headNs, isRunningScript, commandCount, seekingNs: 0 };
+    Object.assign(state, patch);
     this.acted = acted;
+    this.changed();
   }
 
   /** @param {number} runId */

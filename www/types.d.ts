@@ -28,10 +28,15 @@ import type {
 
 export type * from './engine/view.d.ts';
 
+/** What the page shows of the default run before the engine has loaded. */
+export interface FirstView extends Pick<State, 'units' | 'commands'> {
+  report: Report;
+}
+
 /** The exports of the bindings of the engine's WebAssembly module. */
 export interface EngineModule {
   /** Starts the module, and returns what it exports. */
-  default(options?: { module_or_path: ArrayBuffer }): Promise<{
+  default(options?: { module_or_path: ArrayBuffer | WebAssembly.Module }): Promise<{
     memory: WebAssembly.Memory;
     __wbindgen_externrefs: WebAssembly.Table;
     __externref_table_alloc(): number;
@@ -354,6 +359,8 @@ export interface State extends RunState {
   notice: string;
   /** The time that a long seek has reached; 0 if there is none. */
   seekingNs: number;
+  /** How much of the engine has been downloaded; `null` once it runs. */
+  loadedPercent: number | null;
   panic: Panic | null;
   /** Whether another run was requested that the page does not show yet. */
   isOpening: boolean;

@@ -166,6 +166,17 @@ test('the clients run in one page, and move to another when it closes', {
   await expect(other.getByText(/^client 1/).first()).toBeVisible();
 });
 
+test('another account cannot use the cluster without the printed address', async ({
+  request,
+  baseURL,
+}) => {
+  const data = { command: null, lastEvent: 0 };
+  expect((await request.post(`${baseURL}live`, { data })).status()).toBe(200);
+  for (const path of ['/live', '/client-socket', `/${'0'.repeat(32)}/live`]) {
+    expect((await request.post(path, { data })).status()).toBe(403);
+  }
+});
+
 test('the page fits a phone', { tag: '@nightly' }, async ({ page }) => {
   await page.setViewportSize({ width: 375, height: 667 });
   await open(page, '');

@@ -59,7 +59,7 @@ for (const [name, said] of [
   });
 }
 
-test('keys and buttons wait for the engine', async ({ page }) => {
+test('without a first view, keys and buttons wait for the engine', async ({ page }) => {
   await page.route('**/*.wasm', async (route) => {
     for (const key of ['Space', 'ArrowRight', '2', 'Control+z', 'k'])
       await page.keyboard.press(key);
@@ -67,7 +67,7 @@ test('keys and buttons wait for the engine', async ({ page }) => {
     await expect(button(page, 'Step forward')).toBeDisabled();
     await route.continue();
   });
-  await open(page);
+  await open(page, '?seed=11');
   await expect(page.getByRole('alert')).toBeHidden();
   await expect(page.locator('body')).toHaveAttribute('data-phase', '1');
   await expect(button(page, 'Play')).toBeVisible();

@@ -221,6 +221,8 @@ test('a scenario keeps its question, continues with the big button, and ends on 
 }, async ({ page }) => {
   await open(page, '?speed=100#scenario=minority&at=1.6s');
   await page.getByRole('button', { name: /^Continue/ }).click();
+  await expect(headline(page)).toHaveText(/^With no heartbeat/);
+  await button(page, 'Play').click();
   await expect(headline(page)).toHaveText(/^The majority took over/);
   await expect(page.locator('#question')).toHaveText('What if the leader is cut off?');
   await page.getByRole('link', { name: /overwrites/ }).click();

@@ -161,6 +161,20 @@ wait 3 s`;
   await expect(page.getByTestId('safety')).toContainText('Violation');
 });
 
+test('the page pauses at a line that misses its time, and can go on', async ({ page }) => {
+  await open(page);
+  await type(page, `at 1 s pause n2 for 2 s\nat 2 s crash n1\nsay "${LAST}"\nwait 200 ms`);
+  await button(page, 'Run it from the start').click();
+  await expect(page.locator('#problem')).toContainText('Line 2: it cannot run at 2.000000 s');
+  await expect(page.locator('#headline')).not.toHaveText(LAST);
+  await button(page, 'Play').click();
+  await expectEnd(page);
+  const end = await digest(page);
+  await page.reload();
+  await expectEnd(page);
+  expect(await digest(page)).toBe(end);
+});
+
 test('a browser that stores nothing says so', async ({ page }) => {
   await page.addInitScript(() => {
     Storage.prototype.setItem = () => {

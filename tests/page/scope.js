@@ -45,7 +45,7 @@ export const test = base.extend({
 export async function open(page, address = '?speed=100') {
   // If only the fragment changed, the browser would keep the old page, which is ready already.
   if (address.includes('#') && page.url() !== 'about:blank') await page.goto('about:blank');
-  await page.goto(`/${address}`);
+  await page.goto(`./${address}`);
   await expect(page.locator('body')).toHaveAttribute('data-ready', 'true');
 }
 

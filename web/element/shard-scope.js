@@ -39,6 +39,7 @@ export class ShardScope extends Element {
     `);
     const root = this.attachShadow({ mode: 'open' });
     root.adoptedStyleSheets = [style];
+    this.#frame.loading = 'lazy';
     this.#frame.allow = 'fullscreen; clipboard-write';
     root.append(this.#frame);
   }

@@ -198,12 +198,10 @@ shardscope_engine::declare_calls! {
             self.simulation().scene_details()
         }
 
-        /// A sentence about a script that waits for too long, or has run a line late; otherwise empty.
+        /// A sentence about a script that waits for too long; otherwise empty.
         fn scriptWarning(&mut self) -> String {
-            let run = self.session().run();
-            let waits = run.script_delay().map(|delay| format!("The script is still waiting: {delay}."));
-            let is_late = || run.script_warning().map(|late| format!("The script continues, but {late}."));
-            waits.or_else(is_late).unwrap_or_default()
+            let delay = self.session().run().script_delay();
+            delay.map(|delay| format!("The script is still waiting: {delay}.")).unwrap_or_default()
         }
 
         /// The listed events after number `seq`. If there are more than a thousand, the newest thousand.

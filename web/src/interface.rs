@@ -33,7 +33,7 @@ macro_rules! methods {
             $(
                 $(#[doc = $doc])+
                 pub fn $name(&mut $self $(, $argument: JsValue)*) -> Result<JsValue, JsError> {
-                    $(let $argument: $type = $crate::interface::read($argument)?;)*
+                    $(let $argument: $type = $crate::interface::read(&$argument)?;)*
                     $crate::interface::answer(|| {
                         let answer: $answer = $body;
                         Ok(answer)
@@ -85,10 +85,18 @@ pub(crate) fn name<T: ts_rs::TS + 'static>(
     T::name(config)
 }
 
-/// Reads an argument.
-pub(crate) fn read<T: DeserializeOwned>(value: JsValue) -> Result<T, JsError> {
-    serde_wasm_bindgen::from_value(value)
-        .map_err(|e| JsError::new(&format!("invalid argument: {e}")))
+/// Reads an argument. It goes through JSON, because a second deserializer for each type would make the module larger.
+pub(crate) fn read<T: DeserializeOwned>(value: &JsValue) -> Result<T, JsError> {
+    // `as_string` mends unpaired surrogates, which serde_json refuses. `undefined` has no JSON.
+    let text = match value.as_string() {
+        Some(text) => Some(serde_json::Value::String(text).to_string()),
+        None => js_sys::JSON::stringify(value).ok().and_then(|text| text.as_string()),
+    };
+    serde_json::from_str(text.as_deref().unwrap_or("null")).map_err(|e| invalid(&e))
+}
+
+fn invalid(error: &serde_json::Error) -> JsError {
+    JsError::new(&format!("invalid argument: {error}"))
 }
 
 /// Makes a call, and converts its result for JavaScript.

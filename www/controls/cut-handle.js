@@ -47,7 +47,7 @@ export class CutHandle {
     const isPreviewed = selection.kind === 'shard' && state.commentary;
     const sides =
       isPreviewed && shard && key !== null && key > shard.first ? this.#sidesOf(shard, key) : [];
-    this.shares.hidden = sides.length === 0;
+    this.shares.toggleAttribute('hidden', sides.length === 0);
     render(sides.map(drawSide), this.shares);
     if (slider.hidden || !view) return;
     setAttribute(slider, 'min', view.keySpace.first);

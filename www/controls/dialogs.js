@@ -3,6 +3,7 @@
 
 import { buttonById, byId } from '../dom.js';
 import { ONLY_SIMULATED } from '../engine/live.js';
+import { sentenceOf } from '../format.js';
 
 /** @import { createDetails } from '../details.js' */
 /** @import { Loop } from '../loop.js' */
@@ -73,8 +74,12 @@ export class Dialogs {
   /** @param {(dialogs: LoadedDialogs) => unknown} open */
   async #open(open) {
     const dialogs = await this.load();
-    if (dialogs) await open(dialogs);
-    else this.store.set({ problem: dialogs === null ? ONLY_SIMULATED : NOT_LOADED });
+    try {
+      if (!dialogs) throw new Error(dialogs === null ? ONLY_SIMULATED : NOT_LOADED);
+      await open(dialogs);
+    } catch (error) {
+      this.store.set({ problem: sentenceOf(error) });
+    }
   }
 
   /** Loads details.js once. Returns `undefined` if that fails; the next call then tries again. */

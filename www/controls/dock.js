@@ -87,15 +87,18 @@ export function wireDock(store, embedded, startsOpen) {
       document.body.classList.toggle('detailed', isDetailed);
       document.body.classList.toggle('unfolded', tab !== '');
       document.body.classList.toggle('roomy', ROOMY.has(tab));
-      document.body.dataset.tab = tab;
-      dock.hidden = tab === '';
+      setAttribute(document.body, 'data-tab', tab);
+      dock.toggleAttribute('hidden', tab === '');
       const label = /** @type {Element} */ (showEverything.lastElementChild);
       setText(label, isDetailed ? 'Show less' : 'Show everything');
       all.forEach(({ name, button, panel }, i) => {
         setAttribute(button, 'aria-selected', String(name === tab));
         setAttribute(button, 'tabindex', name === tab || (tab === '' && i === 0) ? null : -1);
         // "Show everything" puts the events beside the log.
-        panel.hidden = name !== tab && !(isDetailed && tab === 'log' && name === 'events');
+        panel.toggleAttribute(
+          'hidden',
+          name !== tab && !(isDetailed && tab === 'log' && name === 'events'),
+        );
       });
       // Scroll after the panels are drawn, but in the same frame: a later scroll would undo the user's own
       // scrolling.

@@ -52,7 +52,7 @@ export class Dragging {
   update() {
     const { label, pointer } = this;
     const { dragged } = this.store.state;
-    label.hidden = !dragged;
+    label.toggleAttribute('hidden', !dragged);
     if (!dragged || !pointer) return;
     const move = this.#moveAt(pointer);
     setText(label, move?.text ?? `Drop the ${dragged.kind} on another node`);

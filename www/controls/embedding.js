@@ -36,6 +36,7 @@ async function frameOf(store, address) {
   link.search = `?embed${link.search.replace('?', '&')}`;
   const frame = document.createElement('iframe');
   frame.src = link.href;
+  frame.loading = 'lazy';
   frame.width = '100%';
   frame.height = HEIGHT;
   // No other attribute removes the border, and the Content Security Policy of many pages forbids inline styles.

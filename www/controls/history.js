@@ -51,15 +51,20 @@ export class BrowserHistory {
     addEventListener('pagehide', () => this.#store());
   }
 
+  /** Whether this entry may have shown a run before the page was loaded. */
+  get mayRestore() {
+    const [navigation] = /** @type {PerformanceNavigationTiming[]} */ (
+      performance.getEntriesByType('navigation')
+    );
+    return this.survivesReload && navigation?.type !== 'navigate';
+  }
+
   /**
    * Opens the run that this entry showed when the page was left.
    * @returns {Promise<boolean>} whether there was one
    */
   async restore() {
-    const [navigation] = /** @type {PerformanceNavigationTiming[]} */ (
-      performance.getEntriesByType('navigation')
-    );
-    if (!this.survivesReload || navigation?.type === 'navigate') return false;
+    if (!this.mayRestore) return false;
     /** @type {{ address: string, saved: string } | null} */
     const only = take(ONLY_RUN);
     if (only?.address !== location.href) return this.#reopen();
@@ -94,6 +99,8 @@ export class BrowserHistory {
   #change(work) {
     const { store, session, address } = this;
     address.changes += 1;
+    // The first view is not the picture of the next run.
+    document.body.classList.toggle('leaving', store.state.loadedPercent !== null);
     this.lastChange = this.lastChange.then(async () => {
       try {
         await work(await session.save());
@@ -101,6 +108,7 @@ export class BrowserHistory {
         store.set({ problem: sentenceOf(error) });
       }
       address.changes -= 1;
+      if (address.changes === 0) document.body.classList.remove('leaving');
       store.set({});
     });
     return this.lastChange;

@@ -23,7 +23,7 @@ export function wireLecture(store) {
   };
   const draw = () => {
     const { isLecture } = store.state;
-    nav.hidden = !isLecture;
+    nav.toggleAttribute('hidden', !isLecture);
     const leave = html`<button type="button" @click=${() => toggle(false)}>Leave lecture view</button>`;
     render(isLecture ? [leave, drawFullScreenButton()] : nothing, nav);
   };

@@ -2,6 +2,7 @@
 // of that page; messages from other origins are ignored. The frame accepts `play`, `pause`, `next` and `seek`, and
 // sends `ready`, `phase`, `violation` and `time`.
 
+import { isLive } from '../engine/live.js';
 import { sentenceOf } from '../format.js';
 import { nanoseconds } from './links.js';
 
@@ -34,7 +35,8 @@ export class ParentPage {
   /** @param {State} state */
   update(state) {
     const { view } = state;
-    if (!view) return;
+    // The first view appears before the engine, which may still fail to load.
+    if (!view || state.loadedPercent !== null || !(state.versions || isLive())) return;
     const { phase, safety, timeNs } = view;
     this.#send('ready', {});
     // A scenario has no phases.

@@ -24,9 +24,10 @@ export class Serving {
   }
 
   /** @param {State} state */
-  isOn({ isWaiting, tab, selection, view, commentary, reducedMotion, panic }) {
+  isOn({ isWaiting, tab, selection, view, commentary, reducedMotion, panic, loadedPercent }) {
     return (
       isWaiting &&
+      loadedPercent === null &&
       !(reducedMotion || panic || document.hidden) &&
       performance.now() - this.lastInputMs < UNWATCHED_MS &&
       LIVE_TABS.includes(tab) &&

@@ -43,13 +43,14 @@ export class Tools {
       commands.includes(command.type),
     );
     const areFew = all.length <= TOOLS_MAX + 1;
-    this.root.hidden = all.length === 0 || dragged !== null;
-    this.load.hidden =
+    this.root.toggleAttribute('hidden', all.length === 0 || dragged !== null);
+    const keepsLoad =
       !commentary ||
       commentary.challenge !== null ||
       view.scenario !== null ||
       !['shard', 'client'].includes(selection.kind);
-    this.more.hidden = areFew;
+    this.load.toggleAttribute('hidden', keepsLoad);
+    this.more.toggleAttribute('hidden', areFew);
     setAttribute(this.more, 'aria-expanded', String(this.showsAll));
     setText(this.more, this.showsAll ? 'Less' : 'More…');
     const shown = areFew || this.showsAll ? all : all.slice(0, TOOLS_MAX);

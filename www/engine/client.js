@@ -24,6 +24,9 @@ export class EngineClient {
     const { url, type } = workerAddress();
     this.worker = new Worker(url, { type: /** @type {WorkerType} */ (type) });
     this.lastId = 0;
+    /** Calls wait here until the engine has been downloaded. */
+    /** @type {ToWorker[] | null} */
+    this.held = null;
     /** Pending calls, by id. */
     /** @type {Map<number, { resolve: (value: any) => void, reject: (error: Error) => void }>} */
     this.pending = new Map();
@@ -36,11 +39,37 @@ export class EngineClient {
       else this.#settle(data);
       this.receiveMs += performance.now() - start;
     };
-    this.worker.onerror = (event) => {
-      const error = new Error(event.message || 'The engine could not be loaded.');
-      for (const { reject } of this.pending.values()) reject(error);
-      this.pending.clear();
-    };
+    /** Why no call can succeed any more. */
+    /** @type {unknown} */
+    this.failure = null;
+    this.worker.onerror = ({ message }) =>
+      this.#fail(new Error(message || 'The engine could not be loaded.'));
+  }
+
+  /**
+   * Loads the engine. Later calls need not wait for that.
+   * @param {Promise<import('./module.js').EngineSource>} download
+   */
+  async load(download) {
+    /** @type {ToWorker[]} */
+    const held = [];
+    this.held = held;
+    const source = await download.catch((error) => {
+      this.#fail(error);
+      throw error;
+    });
+    this.held = null;
+    const versions = this.call('load', source);
+    for (const message of held) this.#send(message);
+    return versions;
+  }
+
+  /** @param {Error} error */
+  #fail(error) {
+    // A worker that has answered before can go on after an error.
+    if (this.held) this.failure = error;
+    for (const { reject } of this.pending.values()) reject(error);
+    this.pending.clear();
   }
 
   /**
@@ -50,6 +79,7 @@ export class EngineClient {
    * @returns {Promise<Awaited<ReturnType<Calls[Name]>>>}
    */
   call(name, ...args) {
+    if (this.failure) return Promise.reject(this.failure);
     this.lastId += 1;
     const id = this.lastId;
     return new Promise((resolve, reject) => {
@@ -70,7 +100,8 @@ export class EngineClient {
 
   /** @param {ToWorker} message */
   #send(message) {
-    this.worker.postMessage(message);
+    if (this.held) this.held.push(message);
+    else this.worker.postMessage(message);
   }
 
   /** @param {Extract<FromWorker, { type: 'answer' }>} answer */

@@ -1,5 +1,5 @@
 // Finds the worker and the engine. They are separate files, or text blocks in the page if `cargo xtask dist` wrote it as a single file. Used by
-// main.js, client.js and replays.js.
+// main.js, client.js and download.js.
 
 /** @import { IncidentReport } from '../types.d.ts' */
 
@@ -46,21 +46,22 @@ export function embeddedReport() {
   return JSON.parse(block('film-report') || 'null');
 }
 
-/** The gzipped engine of the single file, after it was decoded. */
-/** @type {ArrayBuffer | null} */
-let embedded = null;
+/**
+ * The first view of the default run, if the page was published with it.
+ * @returns {import('../types.d.ts').FirstView | null}
+ */
+export function embeddedFirstView() {
+  return JSON.parse(block('first-view') || 'null');
+}
 
 /**
- * The address of the engine's bindings, or the gzipped module itself.
- * @returns {string | ArrayBuffer}
+ * The source of the engine, unless it has to be downloaded: the user's application, or the gzipped module of a single file.
+ * @returns {string | ArrayBuffer | null}
  */
-export function engineSource() {
+export function embeddedSource() {
   if (isOwnApplication()) return OWN_APPLICATION;
-  const text = embedded ? '' : atob(block('embedded-engine').trim());
-  if (text) {
-    const bytes = new Uint8Array(text.length);
-    for (let i = 0; i < bytes.length; i += 1) bytes[i] = text.charCodeAt(i);
-    embedded = bytes.buffer;
-  }
-  return embedded ?? new URL('pkg/shardscope_web.js', document.baseURI).href;
+  const text = atob(block('embedded-engine').trim());
+  const bytes = new Uint8Array(text.length);
+  for (let i = 0; i < bytes.length; i += 1) bytes[i] = text.charCodeAt(i);
+  return text ? bytes.buffer : null;
 }

@@ -1,7 +1,6 @@
 // Loads the source of the run, usually the engine's WebAssembly module. Used by host.js.
 
 import { sentenceOf } from '../format.js';
-import { OWN_APPLICATION } from './embedded.js';
 import { Keyframes } from './keyframes.js';
 
 /** @import { EngineModule } from '../types.d.ts' */
@@ -18,8 +17,9 @@ const REFERENCES = 2048;
  * @typedef {{ film: Film }} FilmSource
  */
 /**
- * The address of the bindings, or a film. In the single file, it is the gzipped module, and the bindings are a global variable.
- * @typedef {string | ArrayBuffer | FilmSource} EngineSource
+ * The compiled module with the address of its bindings, a film, or `OWN_APPLICATION`. In the single file, it is the gzipped module, and the
+ * bindings are a global variable.
+ * @typedef {{ bindings: string, module: WebAssembly.Module } | ArrayBuffer | FilmSource | string} EngineSource
  */
 
 /**
@@ -28,17 +28,17 @@ const REFERENCES = 2048;
  * @throws {Error} if the module cannot be loaded
  */
 export async function loadEngine(source) {
-  if (source === OWN_APPLICATION) return (await import('./remote.js')).openProcess();
-  if (typeof source === 'object' && 'film' in source)
-    return (await import('./remote.js')).openFilm(source.film);
+  if (typeof source === 'string') return (await import('./remote.js')).openProcess();
+  if ('film' in source) return (await import('./remote.js')).openFilm(source.film);
   try {
-    const isAddress = typeof source === 'string';
+    const isCompiled = 'module' in source;
     /** @type {EngineModule} */
-    const bindings = isAddress
-      ? await import(source)
+    const bindings = isCompiled
+      ? await import(source.bindings)
       : Reflect.get(globalThis, 'shardscopeBindings');
-    const options = isAddress ? undefined : { module_or_path: await unzip(source) };
-    const exports = await bindings.default(options);
+    const exports = await bindings.default({
+      module_or_path: isCompiled ? source.module : await unzip(source),
+    });
     reserveReferences(exports);
     const wasm = {
       engine: new bindings.Engine(),

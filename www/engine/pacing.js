@@ -27,7 +27,7 @@ const BY_HAND = 0.55;
 /** The event of a sentence plays for this long. */
 const EVENT_S = 0.9;
 /** The lowest speed otherwise: a message, which takes 2 to 4 ms, travels for half a second. */
-const FOLLOWED_SPEED = 0.006;
+export const FOLLOWED_SPEED = 0.006;
 /** A snapshot travels for at least this long, so that one can follow its keys. */
 const SNAPSHOT_S = 1.2;
 /** The highest speeds: while only clients send requests, while the page waits for something, and in a scenario. */

@@ -2,7 +2,7 @@
 // statistics from them.
 
 import { EngineClient } from './client.js';
-import { engineSource } from './embedded.js';
+import { engineSource } from './download.js';
 
 /** @import { Call, ChangedReplay, Countermeasure, DecisionSearch, MeasuredReplay, Prevention, SeekTarget, Question, Replay, ReplayFrom, ReplayRequest } from '../types.d.ts' */
 
@@ -220,7 +220,7 @@ export class ReplayWorkers {
     // Add them before the first `await`, so that `cancel` terminates them too.
     this.workers.push(...added);
     const workers = this.workers.slice(0, count);
-    await Promise.all(added.map((worker) => worker.call('load', engineSource())));
+    await Promise.all(added.map((worker) => worker.load(engineSource())));
     return workers;
   }
 }

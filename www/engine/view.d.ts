@@ -89,7 +89,7 @@ export declare class Engine {
   view(logs: boolean): View;
   /** What the scene draws besides the view. */
   sceneDetails(): SceneDetails;
-  /** A sentence about a script that waits for too long, or has run a line late; otherwise empty. */
+  /** A sentence about a script that waits for too long; otherwise empty. */
   scriptWarning(): string;
   /** The listed events after number `seq`. If there are more than a thousand, the newest thousand. */
   eventsSince(seq: number): Array<MarkedEvent>;

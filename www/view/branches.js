@@ -31,7 +31,7 @@ export class Branches {
   update(state) {
     const { branches, view, playing } = state;
     if (!view) return;
-    this.root.hidden = branches.length < 2;
+    this.root.toggleAttribute('hidden', branches.length < 2);
     if (this.root.hidden) return;
     const scale = scaleOf(state, view.timeNs, this.width);
     const drawn = [scale.from, scale.to, this.width, playing].join();

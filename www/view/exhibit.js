@@ -1,7 +1,7 @@
 // The line below the cluster. It has facts that the picture lacks: the fields of a split, its impact, or what the move
 // has gained. In the classroom and after a lesson, it offers requests and the timers' switch. Its button opens the explanation with the code.
 
-import { buttonById, byId, setText } from '../dom.js';
+import { buttonById, byId, setAttribute, setText } from '../dom.js';
 import { awaitsFigures, FIGURES_NS } from '../engine/stops.js';
 import { count, span } from '../format.js';
 import { html, nothing, render } from '../vendor/lit-html.js';
@@ -36,7 +36,7 @@ export class Exhibit {
   update(state) {
     if (!state.view) return;
     const stop = stopOf(state);
-    this.root.dataset.stop = stop || (state.commentary?.challenge ? 'goal' : '');
+    setAttribute(this.root, 'data-stop', stop || (state.commentary?.challenge ? 'goal' : ''));
     const name = stop && stop !== FIRST_VIEW && this.explanation.excerptOf(stop)?.name;
     const ofStep = name ? `Code: ${name}()` : stop === FIRST_VIEW && 'Show the code';
     const code = state.commentary?.lesson?.rule ? 'Show the code of this rule' : ofStep;

@@ -43,6 +43,9 @@ export class Explanation {
       else this.dialog.showModal();
       return store.set({});
     });
+    // With `:has()` on `body` instead, each new message would restyle the whole page.
+    const makeRoom = () => document.body.classList.toggle('explaining', this.dialog.open);
+    new MutationObserver(makeRoom).observe(this.dialog, { attributeFilter: ['open'] });
     IS_DOCKED.addEventListener('change', () => this.dialog.close());
   }
 

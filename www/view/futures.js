@@ -219,12 +219,16 @@ export class Futures {
   async #open(seed) {
     const { source, steps, branch } = this.study;
     // This panel may not have been drawn since another run was opened.
-    if (this.runId !== this.store.state.runId) return;
+    const { runId } = this;
+    if (runId !== this.store.state.runId) return;
     if (steps >= 0) {
       await this.session.branchWithSeed(source.plan, branch, steps, Number(seed));
       return;
     }
-    this.ownRun ??= await this.session.save();
+    const ownRun = this.ownRun ?? (await this.session.save());
+    // Saving has waited for earlier actions, which may have replaced the run.
+    if (runId !== this.store.state.runId) return;
+    this.ownRun = ownRun;
     await this.session.openReplay(source.plan, seed);
     this.#keep();
   }

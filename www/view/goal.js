@@ -17,7 +17,7 @@ export class Goal {
   /** @param {State} state */
   update(state) {
     const root = byId('goal');
-    root.hidden = !state.commentary?.challenge;
+    root.toggleAttribute('hidden', !state.commentary?.challenge);
     document.body.classList.toggle('in-challenge', !root.hidden);
     render(drawGoal(state, this.session), root);
   }

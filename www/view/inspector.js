@@ -196,7 +196,7 @@ export class Inspector {
   /** @param {State} state */
   update({ view, selection }) {
     if (!view) return;
-    this.root.hidden = selection.kind === 'none';
+    this.root.toggleAttribute('hidden', selection.kind === 'none');
     document.body.classList.toggle('inspecting', !this.root.hidden);
     render(
       guard([view, selection], () => this.#draw(view, selection)),

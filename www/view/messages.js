@@ -25,8 +25,8 @@ export const LETTERS = {
 
 /** The highest speed at which dots are drawn instead of widths. */
 const DOTS_UP_TO = 0.12;
-/** Frames after which an empty curve is removed. */
-const LINGER = 40;
+/** Frames after which an empty curve begins to fade, has faded, and is removed. A CSS transition would need frames of its own. */
+const [FADES_FROM, FADED, LINGER] = [4, 14, 40];
 /** The position of a dot on its curve with reduced motion: after the middle, so that dots of both directions do not overlap. */
 const STILL_AT = 0.62;
 /** With reduced motion, a lettered dot takes the first of these positions that is `DOT_GAP` pixels from the other dots. */
@@ -238,13 +238,15 @@ class Arc {
     this.weight = this.weight * MEMORY + this.dotCount * (1 - MEMORY);
     const width = showsWidths ? 1 + Math.min(7, Math.max(this.weight * 5, this.beat * 4)) : 1.2;
     if (!showsWidths || Math.abs(width - this.width) >= WIDTH_STEP) this.width = width;
-    const state = showsWidths ? ' wide' : this.emptyFrames > 4 ? ' empty' : '';
-    const look = `arc ${this.hue}${state}${this.chosen ? ' chosen' : ''}`;
-    const drawn = `${look} ${this.width}`;
+    const left = (FADED - this.emptyFrames) / (FADED - FADES_FROM);
+    const opacity = showsWidths || this.chosen ? 1 : Math.min(1, Math.max(0, left));
+    const look = `arc ${this.hue}${showsWidths ? ' wide' : ''}${this.chosen ? ' chosen' : ''}`;
+    const drawn = `${look} ${this.width} ${opacity}`;
     if (drawn === this.drawn) return;
     this.drawn = drawn;
-    this.element.setAttribute('class', look);
-    this.line.setAttribute('stroke-width', this.width.toFixed(1));
+    setAttribute(this.element, 'class', look);
+    setAttribute(this.line, 'stroke-width', this.width.toFixed(1));
+    setAttribute(this.line, 'opacity', opacity.toFixed(1));
   }
 }
 

@@ -18,6 +18,7 @@ export class Notices {
   constructor(store, cancel) {
     this.store = store;
     this.progress = byId('progress');
+    this.loading = byId('loading');
     buttonById('cancel').addEventListener('click', cancel);
     this.problem = byId('problem');
     this.earlierVersion = /** @type {HTMLAnchorElement} */ (byId('earlier-version'));
@@ -42,13 +43,16 @@ export class Notices {
   /** @param {State} state */
   update(state) {
     const [problem, progress] = [this.problem, this.progress].map((e) => e.firstElementChild);
-    this.problem.hidden = state.problem === '';
+    this.problem.toggleAttribute('hidden', state.problem === '');
     if (problem) setText(problem, state.problem);
     const { earlierVersion } = state;
-    this.earlierVersion.hidden = earlierVersion.problem !== state.problem;
+    this.earlierVersion.toggleAttribute('hidden', earlierVersion.problem !== state.problem);
     setAttribute(this.earlierVersion, 'href', earlierVersion.address || '.');
-    this.progress.hidden = state.seekingNs === 0;
+    this.progress.toggleAttribute('hidden', state.seekingNs === 0);
     if (progress) setText(progress, `Running: ${clock(state.seekingNs)}`);
+    this.loading.toggleAttribute('hidden', state.loadedPercent === null);
+    const bar = this.loading.lastElementChild;
+    if (bar) setAttribute(bar, 'value', state.loadedPercent);
     this.#confirm(state.notice);
     if (state.panic && !this.panic.open) {
       const { text, seed, recording } = state.panic;

@@ -52,13 +52,13 @@ export class Story {
     if (!view) return;
     const { completed, running, names, next } = view.phase;
     const phase = running > 0 ? 'busy' : String(completed);
-    if (document.body.dataset.phase !== phase) document.body.dataset.phase = phase;
+    setAttribute(document.body, 'data-phase', phase);
     // Neither a scenario nor a run that starts with several shards has phases.
     const hasPhases =
       view.scenario === null &&
       !state.commentary?.challenge &&
       Boolean(next || completed || running);
-    byId('phases').hidden = !hasPhases;
+    byId('phases').toggleAttribute('hidden', !hasPhases);
     document.body.classList.toggle('no-phases', !hasPhases);
     this.phases.forEach((button, i) => {
       drawPhase(button, i + 1, names[i] ?? '', view);

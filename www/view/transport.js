@@ -22,7 +22,7 @@ export class Transport {
   }
 
   /** @param {State} state */
-  update({ view, playing: isPlaying, isServing, isLagging, speed, seekingNs }) {
+  update({ view, playing: isPlaying, isServing, isLagging, speed, seekingNs, loadedPercent }) {
     const playing = isPlaying || isServing;
     const label = playing ? 'Pause' : 'Play';
     this.play.classList.toggle('is-playing', playing);
@@ -34,16 +34,9 @@ export class Transport {
     setReason(this.reset, '', 'Start again with the same seed');
     setReason(this.undo, '', 'Undo the last command (Ctrl+Z)');
     setReason(this.share, '', 'Copy a link to this run, at this moment');
-    setText(
-      this.speed,
-      isServing
-        ? 'slow motion'
-        : playing
-          ? describeSpeed(speed)
-          : seekingNs > 0
-            ? 'seeking from'
-            : 'paused at',
-    );
+    const atRest = seekingNs > 0 ? 'seeking from' : 'paused at';
+    const motion = isServing ? 'slow motion' : playing ? describeSpeed(speed) : atRest;
+    setText(this.speed, loadedPercent === null ? motion : `loading ${loadedPercent} %`);
     this.speed.classList.toggle('bad', isLagging);
     setAttribute(this.speed, 'title', isLagging ? 'This machine cannot run it faster' : null);
     setText(this.time, clock(view.timeNs));

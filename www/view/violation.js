@@ -41,7 +41,7 @@ export class ViolationAlert {
     // A run without a rule is expected to fail, and its switch says so.
     const isExpected = state.commentary?.ruleOff && !state.isDetailed;
     const shown = isExpected ? null : (violation ?? ahead);
-    this.root.hidden = shown === null;
+    this.root.toggleAttribute('hidden', shown === null);
     if (shown === this.shown) return;
     this.shown = shown;
     if (violation) this.#draw(violation);

@@ -15,7 +15,7 @@ use xtask::process;
 use xtask::project::Project;
 
 /// The benchmarks that need a browser.
-const IN_A_BROWSER: [&str; 4] = ["frames", "moments", "futures", "links"];
+const IN_A_BROWSER: [&str; 5] = ["waiting", "frames", "moments", "futures", "links"];
 
 /// The benchmarks that start real processes.
 const ON_PROCESSES: [&str; 5] = ["etcd", "following", "large", "processes", "split"];

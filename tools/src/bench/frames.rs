@@ -1,5 +1,4 @@
-//! Measures in Chromium how soon the page is ready, how much time its script needs per frame, and how soon a click
-//! takes effect.
+//! Measures in Chromium how much time the page's script needs per frame, and how soon a click takes effect.
 
 use std::path::Path;
 
@@ -8,8 +7,6 @@ use serde::Deserialize;
 use super::page;
 use shardscope_tools::figures::{Figure, Target};
 
-/// The maximum time from opening the address until the hot shard is visible, with nothing cached.
-const READY_MAX_MS: f64 = 2000.0;
 /// The maximum script time per frame: half the time of a frame at 60 frames per second.
 const FRAME_MAX_MS: f64 = 8.0;
 /// The maximum time from a click until the page shows its effect.
@@ -18,20 +15,17 @@ const CLICK_MAX_MS: f64 = 100.0;
 /// The answer of `frames.mjs`, in milliseconds.
 #[derive(Deserialize)]
 struct Durations {
-    /// One value for each cold start.
-    ready: Vec<f64>,
     two: f64,
     many: f64,
     clicks: Vec<f64>,
 }
 
-/// Opens the page several times with an empty cache, and then plays a run.
+/// Plays a run.
 pub(crate) fn measure(folder: &Path) -> Result<Vec<Figure>, String> {
     let durations: Durations = page::run_script("frames.mjs", folder, &[])?;
     let figure =
         |name, times, maximum| Figure::new(name, "ms", times).with_target(Target::AtMost(maximum));
     Ok(vec![
-        figure("time until ready, empty cache", durations.ready, READY_MAX_MS),
         figure("script time per frame, default run, p95", vec![durations.two], FRAME_MAX_MS),
         figure("script time per frame, 64 shards, p95", vec![durations.many], FRAME_MAX_MS),
         figure("latency of a click, 64 shards at full speed", durations.clicks, CLICK_MAX_MS),

@@ -26,6 +26,7 @@ mod recorder;
 mod sizes;
 mod split;
 mod story;
+mod waiting;
 mod wasm;
 mod writes;
 
@@ -82,6 +83,7 @@ fn measure(section: Section, runs: u32, page: &mut page::Page) -> Measured {
         Section::Sizes => Measured::default().and(page.with(sizes::measure)),
         Section::Wasm => Measured::default().and(page.with(|page| wasm::measure(page, runs))),
         Section::Faults => Measured::default().and(page.with(|page| faults::measure(page, runs))),
+        Section::Waiting => Measured::default().and(page.with(waiting::measure)),
         Section::Frames => Measured::default().and(page.with(frames::measure)),
         Section::Moments => Measured::default().and(page.with(moments::measure)),
         Section::Futures => Measured::default().and(page.with(futures::measure)),

@@ -10,7 +10,7 @@ use flate2::write::GzEncoder;
 use shardscope_tools::figures::{Figure, Target};
 
 /// The maximum size of the wasm module.
-const WASM_KB_MAX: f64 = 1_400.0;
+const WASM_KB_MAX: f64 = 1_300.0;
 /// The maximum size of all other files that the page loads when it opens, each gzipped by itself.
 const OPENING_KB_MAX: f64 = 120.0;
 /// The maximum size of these files together with the scripts that it loads later.

@@ -39,7 +39,9 @@ pub enum Section {
     Wasm,
     /// Speed under every kind of fault
     Faults,
-    /// Time until the page is ready, and script time per frame
+    /// Time until the page appears over a slow link, and its cost while it waits
+    Waiting,
+    /// Script time per frame
     Frames,
     /// Time to step back and to seek
     Moments,
@@ -51,7 +53,7 @@ pub enum Section {
 
 impl Section {
     /// All sections, in the order in which they are measured.
-    pub const ALL: [Section; 18] = [
+    pub const ALL: [Section; 19] = [
         Section::Writes,
         Section::Idle,
         Section::Processes,
@@ -66,6 +68,7 @@ impl Section {
         Section::Sizes,
         Section::Wasm,
         Section::Faults,
+        Section::Waiting,
         Section::Frames,
         Section::Moments,
         Section::Futures,

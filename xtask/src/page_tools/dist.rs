@@ -15,12 +15,11 @@ use xtask::files::{copy_file, files_below};
 use xtask::project::{ENGINE, Project};
 use xtask::{browsers, process, step};
 
-use crate::single_file;
-use crate::versions;
+use crate::{head_start, single_file, versions};
 use shardscope_single_file::SCRIPT;
 
 /// Largest size of the wasm module, gzipped.
-const WASM_BYTES_MAX: usize = 1_400_000;
+const WASM_BYTES_MAX: usize = 1_300_000;
 
 /// Largest size of all other files that the page loads when it opens, each minified and gzipped. A slow link loads
 /// this much within a second.
@@ -87,7 +86,7 @@ pub(crate) fn write(project: &Project, out: &Path) -> Result<()> {
 
 /// Writes the files of the page to the folder `out`, each as small as possible.
 pub(crate) fn write_page(project: &Project, out: &Path) -> Result<Scripts> {
-    let scripts = write_bundled(project, out)?;
+    let scripts = write_files(project, out)?;
     let wasm = out.join(ENGINE);
     let command =
         cmd!(project.npm_program("wasm-opt"), &wasm, "-o", &wasm).before_spawn(|process| {
@@ -95,11 +94,17 @@ pub(crate) fn write_page(project: &Project, out: &Path) -> Result<Scripts> {
             Ok(())
         });
     step::step("wasm-opt", || process::run(&command, "wasm-opt"))?;
+    step::step("first view", || head_start::add(project, out))?;
     Ok(scripts)
 }
 
 /// Writes the files of the page to the folder `out`: scripts and styles as they are published, and the engine as it was built.
-pub(crate) fn write_bundled(project: &Project, out: &Path) -> Result<Scripts> {
+pub(crate) fn write_bundled(project: &Project, out: &Path) -> Result<()> {
+    write_files(project, out)?;
+    step::step("first view", || head_start::add(project, out))
+}
+
+fn write_files(project: &Project, out: &Path) -> Result<Scripts> {
     step::step("copy", || {
         step::remove_folder(out)?;
         copy_page(&project.www(), out)
@@ -164,12 +169,12 @@ impl Scripts {
     }
 
     /// Adds to `index.html` that the browser loads all first scripts at the same time. Otherwise it would find the
-    /// others only in `main.js`.
+    /// others only in `main.js`. That is the largest, so it must not wait for a free connection.
     fn preload(&self, page: &str) -> Result<String> {
         let (before, after) = page.split_once(SCRIPT).context("index.html has no main.js")?;
         let link = |script| format!("<link rel=\"modulepreload\" href=\"{script}\">\n  ");
         let links: String = self.first.iter().map(link).collect();
-        Ok([before, &links, SCRIPT, after].concat())
+        Ok([before, SCRIPT, "\n  ", links.trim_end(), after].concat())
     }
 }
 
@@ -338,8 +343,8 @@ mod tests {
         assert!(scripts.later.iter().eq(["chunk-C.js", "details-B.js"]), "{scripts:?}");
         let page = "<script type=\"module\" src=\"main.js\"></script>";
         let page = scripts.preload(page).expect("the page has its script");
-        assert!(page.starts_with("<link rel=\"modulepreload\" href=\"chunk-A.js\">"), "{page}");
-        assert!(page.ends_with("src=\"main.js\"></script>"), "{page}");
+        assert!(page.starts_with("<script type"), "{page}");
+        assert!(page.ends_with("<link rel=\"modulepreload\" href=\"chunk-A.js\">"), "{page}");
     }
 
     #[test]

@@ -8,6 +8,7 @@ extern crate shardscope_io;
 
 mod compressed;
 mod dist;
+mod head_start;
 mod single_file;
 mod versions;
 
@@ -24,7 +25,7 @@ fn main() -> Result<()> {
     match arguments[..] {
         ["dist", folder] => dist::write(&project, Path::new(folder)),
         ["page", folder] => dist::write_page(&project, Path::new(folder)).map(drop),
-        ["bundled", folder] => dist::write_bundled(&project, Path::new(folder)).map(drop),
+        ["bundled", folder] => dist::write_bundled(&project, Path::new(folder)),
         ["single-file", wasm, file] => {
             single_file::write(&project, Path::new(wasm), Path::new(file))
         }

@@ -59,12 +59,17 @@ fn policy(script: &str, style: &str) -> String {
     )
 }
 
-fn hash(text: &str) -> String {
+pub(crate) fn hash(text: &str) -> String {
     format!("sha256-{}", BASE64_STANDARD.encode(Sha256::digest(text)))
 }
 
 /// Bundles and minifies a source of the page with esbuild, or `text` as if it were in the page's folder.
-fn bundled(project: &Project, name: &str, text: Option<&str>, form: &str) -> Result<String> {
+pub(crate) fn bundled(
+    project: &Project,
+    name: &str,
+    text: Option<&str>,
+    form: &str,
+) -> Result<String> {
     let esbuild = project.npm_program("esbuild");
     // The worker passes the engine to the bindings, so the address where they would look for it is not used.
     let base = "--define:import.meta.url=\"about:blank\"";
