@@ -197,7 +197,9 @@ fn a_mistake_in_a_script_is_named_with_its_line() {
         ("{\"build\":", "this recording cannot be read"),
     ] {
         let (code, output, errors) = run(script.as_bytes(), &[]);
-        assert_eq!((code, &*output), (Some(2), ""), "{errors}");
+        assert_eq!(code, Some(2), "{errors}");
+        // Only the run shows that a command is refused, and its events up to there are printed.
+        assert_eq!(output.is_empty(), !expected.contains("not down"), "{output}");
         assert!(errors.contains(expected), "{errors}");
         assert_eq!(errors.lines().count(), 1, "{errors}");
     }
