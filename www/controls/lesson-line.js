@@ -70,7 +70,9 @@ export class LessonLine {
     const follow = async (/** @type {MouseEvent} */ event) => {
       if (event.ctrlKey || event.metaKey || event.shiftKey) return;
       event.preventDefault();
-      this.origin = { lesson, hash: new URL(await this.address.showNow()).hash };
+      // A link to this moment would have to wait for the engine.
+      if (this.session.store.state.loadedPercent === null)
+        this.origin = { lesson, hash: new URL(await this.address.showNow()).hash };
       await this.history.visit(lesson);
     };
     const [look, text] = isFirst ? ['', `New to Raft? ${title}`] : ['short', 'Why?'];
