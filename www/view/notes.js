@@ -69,7 +69,8 @@ function cutNotes(view, geometry, state) {
   return [
     {
       look: 'next',
-      d: `M${x} ${y}v${h}`,
+      // In a challenge it starts in the middle of a shard, where its name and its keys may be.
+      d: state.commentary?.challenge ? `M${x} ${y}v4M${x} ${y + h}v-4` : `M${x} ${y}v${h}`,
       text,
       at: [x + 17 * side, y + h + 18],
       anchor: side > 0 ? 'start' : 'end',
