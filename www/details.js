@@ -11,22 +11,26 @@ import { LessonLine } from './controls/lesson-line.js';
 import { wireLoad } from './controls/load.js';
 import { wireScriptActions } from './controls/script-actions.js';
 import { createShareSheet } from './controls/share.js';
+import { byId } from './dom.js';
 import { isOwnApplication } from './engine/embedded.js';
 import { isLive } from './engine/live.js';
 import { Branches } from './view/branches.js';
 import { Clients } from './view/clients.js';
 import { Compare } from './view/compare.js';
+import { showDeviations } from './view/deviations.js';
 import { Events } from './view/events.js';
 import { Exhibit } from './view/exhibit.js';
 import { Explanation } from './view/explanation.js';
 import { Futures } from './view/futures.js';
 import { About, fillGlossary } from './view/glossary.js';
 import { Goal } from './view/goal.js';
+import { fillHelpText } from './view/help-text.js';
 import { wireHints } from './view/hints.js';
 import { Inspector } from './view/inspector.js';
 import { fillLegend } from './view/legend.js';
 import { Logs } from './view/logs.js';
 import { Numbers } from './view/numbers.js';
+import { PaperLayer } from './view/paper.js';
 import { Prediction } from './view/prediction.js';
 import { RelatedQuestions } from './view/questions.js';
 import { ReportPanel } from './view/report.js';
@@ -48,8 +52,11 @@ import { SequenceDiagram } from './view/sequence.js';
  */
 export function createDetails(store, session, address, history, captions, scene) {
   fillLegend();
+  fillHelpText();
   fillGlossary();
   wireHints();
+  byId('deviations').hidden = isOwnApplication();
+  byId('deviations').addEventListener('click', () => showDeviations(null));
   const explanation = new Explanation(store, session, captions);
   const course = isLive() || isOwnApplication() ? null : new Course(store, history);
   /** These follow the headline, so they are drawn in every frame. */
@@ -59,6 +66,7 @@ export function createDetails(store, session, address, history, captions, scene)
     new LessonLine(store, session, address, history, course),
     new Prediction(store, session, captions),
     new Handles(store, session, scene),
+    new PaperLayer(scene),
     new Goal(session),
   ];
   /** @type {Part[]} */

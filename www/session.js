@@ -37,6 +37,7 @@ const REQUESTS = [
   'drain',
   'transfer_leader',
   'elect',
+  'pre_vote',
   'read',
   'write',
   'delete',
@@ -121,6 +122,14 @@ export class Session {
   /** @param {Load} load */
   startWithLoad(load) {
     return this.#orShowProblem(this.#replaceRun({ waits: true }, 'startWithLoad', load));
+  }
+
+  /**
+   * @param {string[]} logs the lines of a script, without the word `given`
+   * @param {boolean} hasPaperRules
+   */
+  startFromLogs(logs, hasPaperRules) {
+    return this.#replaceRun({ plays: true }, 'startFromLogs', logs, hasPaperRules);
   }
 
   /** Starts the same run again: same seed, same options, same scenario. */
@@ -684,7 +693,7 @@ export class Session {
 
   /**
    * Requests another run. The page shows the old one until the new one is ready.
-   * @template {'start' | 'startWithLoad' | 'startScript' | 'restart' | 'runScript' | 'openReplay' | 'openRecording'} Name
+   * @template {'start' | 'startWithLoad' | 'startFromLogs' | 'startScript' | 'restart' | 'runScript' | 'openReplay' | 'openRecording'} Name
    * @param {{ startOptions?: State['startOptions'], plays?: boolean, waits?: boolean, opening?: Opening }} how
    * @param {Name} name
    * @param {Parameters<Calls[Name]>} args

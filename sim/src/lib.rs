@@ -32,6 +32,7 @@
 //! | advance virtual time | [`Simulation::advance`], [`Simulation::run_until`] |
 //! | check the result | [`Simulation::violations`], [`Simulation::outcome`] |
 //! | inspect the cluster | [`Simulation::view`], [`Simulation::events_since`] |
+//! | start from any logs, or read them | [`Given`], [`Simulation::logs`] |
 //! | repeat a run | [`Recording`], [`Run`] |
 //!
 //! `docs/scripts.md` in the repository lists the commands of a script. To test your own OpenRaft application, use the
@@ -105,7 +106,7 @@ pub use engine::{Recording, Run, ScriptFile};
 pub use error::{CommandError, Error, ScriptError};
 pub use moment::{Moment, RunOutcome, SeekTarget};
 pub use observer::Violation;
-pub use options::Options;
+pub use options::{Given, Options};
 pub use run::{StopConditions, StopReason};
 pub use scenario::{SCENARIOS, Scenario};
 pub use script::Script;

@@ -3,6 +3,8 @@
 //! Every recording stores them. `Simulation::new` validates them once; all other code gets valid
 //! values.
 
+mod given;
+mod reachable;
 mod sites;
 
 use std::time::Duration;
@@ -10,6 +12,8 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 
 use crate::error::Error;
+pub use given::Given;
+pub(crate) use given::{GivenEntry, StartingState};
 use shardscope_core::client::{KeyPattern, LoadOptions};
 use shardscope_core::id::{ClientId, NodeId};
 use shardscope_core::key::{Key, KeyRange};
@@ -60,6 +64,9 @@ pub struct Options {
     /// Whether a replica holds a pre-vote after an election timeout, before it raises its term.
     #[serde(skip_serializing_if = "Clone::clone")]
     pub pre_vote: bool,
+    /// Whether the pre-vote is off, and a leader stays until it learns of a higher term, as in the Raft paper.
+    #[serde(skip_serializing_if = "is_default")]
+    pub paper_rules: bool,
     /// How long a shard is idle before it sleeps; 0 means never.
     #[serde(skip_serializing_if = "is_default")]
     pub sleep_after_ms: u64,
@@ -137,6 +144,9 @@ pub struct Options {
     /// checkers, and need the cargo feature `plants`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub plant: Option<Plant>,
+    /// The logs, terms and votes with which the voters start. Then the cluster starts without a leader.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub given: Vec<Given>,
 }
 
 fn is_default<T: Default + PartialEq>(value: &T) -> bool {
@@ -160,6 +170,7 @@ impl Default for Options {
             heartbeat_ms: 200,
             election_timeout_ms: (600, 1_200),
             pre_vote: true,
+            paper_rules: false,
             sleep_after_ms: 0,
             snapshot_every: 64,
             log_kept: 16,
@@ -188,6 +199,7 @@ impl Default for Options {
             wake_order: WakeOrder::Fifo,
             scenario: String::new(),
             plant: None,
+            given: Vec::new(),
         }
     }
 }
@@ -227,6 +239,7 @@ impl Options {
     pub fn supports_phases(&self) -> bool {
         (self.nodes, self.voters, self.initial_shards, self.shard_keys_max) == (5, 3, 1, 0)
             && self.clients > 0
+            && self.given.is_empty()
     }
 
     pub(crate) fn key_space(&self) -> KeyRange {
@@ -297,6 +310,11 @@ impl Options {
         (self.sleep_after_ms > 0).then(|| Duration::from_millis(self.sleep_after_ms))
     }
 
+    /// Whether the first shards start with elected leaders, and asleep.
+    pub(crate) fn starts_asleep(&self) -> bool {
+        self.sleep_after_ms > 0 && self.given.is_empty()
+    }
+
     /// The options for OpenRaft.
     #[must_use]
     #[doc(hidden)]
@@ -304,7 +322,7 @@ impl Options {
         RaftOptions {
             heartbeat_ms: self.heartbeat_ms,
             election_timeout_ms: self.election_timeout_ms,
-            pre_vote: self.pre_vote,
+            pre_vote: self.pre_vote && !self.paper_rules,
             snapshot_every: self.snapshot_every,
             log_kept: self.log_kept,
             writes_max: match self.entries_per_append {
@@ -450,6 +468,7 @@ impl Options {
         if self.entries_per_append > Self::ENTRIES_MAX {
             return bad(format!("entries_per_append must be at most {}", Self::ENTRIES_MAX));
         }
+        self.check_given().map_err(Error::Options)?;
         self.validate_load()
     }
 

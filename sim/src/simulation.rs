@@ -2,6 +2,7 @@
 //!
 //! It owns the cluster and the observer, counts steps and records commands.
 
+mod logs;
 mod operations;
 mod simulated_cluster;
 mod time_out;

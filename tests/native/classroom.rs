@@ -41,9 +41,9 @@ impl Class {
     }
 
     fn submit(&mut self, command: Command) -> Result<(), shardscope_sim::CommandError> {
-        if matches!(command, Command::Elect { .. }) {
+        if let Command::Elect { node, .. } = command {
             // As the page does.
-            self.wait(self.run().time_until_election(SHARD));
+            self.wait(self.run().time_until_election(SHARD, node));
         }
         self.session.submit(command)?;
         self.wait(Duration::ZERO);
@@ -67,6 +67,13 @@ impl Class {
         replicas.iter().filter(|it| it.role == RoleView::Leader).map(|it| it.node).collect()
     }
 
+    /// What the replicas say about the headline's subject.
+    fn remarks(&self) -> Vec<String> {
+        let steps = Simulation::commentary(&self.session).steps;
+        let remarks = steps.into_iter().filter_map(|it| it.focus).flat_map(|it| it.remarks);
+        remarks.map(|it| it.words[0].clone()).collect()
+    }
+
     /// The sentences that are true of any run were true, and so were all properties.
     fn assert_true(&self, context: &str) {
         let failures = self.checker.check.failures.iter().filter(|it| !it.contains("\"lesson\""));
@@ -81,7 +88,7 @@ fn held_timers_start_no_election_until_they_are_released() {
         let mut class = Class::open(seed);
         class.give("crash n1; crash n2; write 1 10; after 1 s restart n2; wait 12 s");
         assert_eq!(class.leaders(), [0; 0]);
-        assert!(class.run().view().replicas.iter().all(|it| it.term == 6));
+        assert!(class.run().view().replicas.iter().all(|it| it.term == 1));
         class.give("release_timers; wait 10 s");
         assert_eq!((class.leaders().len(), class.run().operations_ended()), (1, 1));
         class.assert_true("released");
@@ -138,6 +145,27 @@ fn a_refused_vote_names_its_reason() {
 }
 
 #[test]
+fn a_candidate_on_the_minority_side_gets_the_votes_of_that_side() {
+    let mut class = Class::open(7);
+    class.give("separate groups=n4,n5; elect shard_a n5");
+    assert!(class.wait_for("not-won").starts_with("n5"));
+    assert_eq!(class.remarks(), ["voted for n5"]);
+    class.assert_true("minority");
+}
+
+#[test]
+fn a_deposed_leader_does_not_refuse_as_the_leader() {
+    let mut class = Class::open(7);
+    class.give("wait 300 ms; elect shard_a n2");
+    for _ in 0..100 {
+        class.give("wait 10 ms");
+        let says_so = class.remarks().iter().any(|it| it == "no: is the leader");
+        assert!(!says_so || class.leaders() == [1]);
+    }
+    assert_eq!(class.leaders(), [0; 0]);
+}
+
+#[test]
 fn a_leader_behind_a_wall_leads_beside_its_successor_until_they_meet() {
     let mut class = Class::open(7);
     class.give("separate groups=n1,n2; after 2 s write 1 10");
@@ -168,7 +196,7 @@ fn a_node_that_has_only_heard_of_a_campaign_has_not_voted() {
     let mut class = Class::open(7);
     class.give("isolate n5; elect shard_a n5; after 1 s heal; wait 2 s");
     let replicas = class.run().view().replicas;
-    assert_eq!((replicas[0].term, &replicas[4].votes_granted[..]), (7, &[5][..]));
+    assert_eq!((replicas[0].term, &replicas[4].votes_granted[..]), (2, &[5][..]));
 }
 
 #[test]
@@ -188,7 +216,7 @@ fn a_split_vote_is_called_one() {
         );
         assert_eq!(
             class.wait_for("split-vote"),
-            "A split vote: n2 and n5 each lack a majority in term 7."
+            "A split vote: n2 and n5 each lack a majority in term 2."
         );
         class.assert_true("split vote");
     }
@@ -204,10 +232,10 @@ fn figure_8_can_be_staged_at_the_sentences_where_the_page_waits() {
         class.wait_for("won");
         class.give("after 800 us isolate n5; crash n5; heal_node n1; heal_node n2; restart n1; wait 1100 ms");
         class.give("elect shard_a n1; after 600 ms elect shard_a n1");
-        assert!(class.wait_for("old-entry").contains("have entry 7"), "seed {seed}");
+        assert!(class.wait_for("old-entry").contains("have entry 2"), "seed {seed}");
         class.give("crash n1; heal; restart n5; wait 1100 ms; elect shard_a n5; after 600 ms elect shard_a n5");
         assert!(
-            class.wait_for("repaired").contains("entry 7 of term 6, although a majority"),
+            class.wait_for("repaired").contains("entry 2 of term 1, although a majority"),
             "seed {seed}"
         );
         class.assert_true(&format!("seed {seed}"));

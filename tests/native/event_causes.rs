@@ -172,7 +172,7 @@ fn of_two_candidates_in_one_term_the_chain_names_the_one_that_asked() {
         "at 500 ms transfer_leader shard_a n2; after 1 ms transfer_leader shard_a n3; wait 1 s";
     let causes = causes_of_last(
         &run_and_wait(&Options::seeded(7), script),
-        "n1 is a follower of shard_a in term 7",
+        "n1 is a follower of shard_a in term 2",
     );
     let asks = |text: &String| Some(text.strip_suffix("'s request for a vote")?.to_owned());
     let asked = causes.iter().find_map(asks).expect("a request brought the term");
@@ -296,10 +296,10 @@ fn a_chain_stays_in_its_shard_when_shards_share_a_flush() {
             &Options::seeded(seed),
             &format!("phase 2; slow_disk n2 5 ms; {transfers}; wait 300 ms"),
         );
-        for shard in ["shard_a", "shard_b"] {
+        for (shard, term) in [("shard_a", 2), ("shard_b", 7)] {
             assert_traced(
                 &run,
-                &format!("{shard} in term 7"),
+                &format!("{shard} in term {term}"),
                 &format!("transfer leader {shard} n2"),
             );
         }

@@ -30,6 +30,7 @@ mod faults;
 mod four_phases;
 mod futures;
 mod gallery;
+mod given;
 mod golden;
 mod gray_failures;
 mod hot_shards;

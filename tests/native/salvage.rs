@@ -22,9 +22,14 @@ fn value_in(disks: &[StoppedNode], key: u64) -> (Option<u64>, bool) {
 /// The logs of n1 and n2 end in a joint configuration, whose new half goes on without them.
 #[test]
 fn the_old_half_of_a_joint_configuration_proves_nothing() {
+    // The fourth change is the joint configuration that removes n1.
+    let earlier = "when membership_applied on n3 wait 1 us; ".repeat(3);
     let run = run(
         &Options::seeded(1),
-        "write 17 1; after 50 ms move shard_a n3 n2 n4; at 168 ms crash n1; crash n2; after 1 s write 17 2; wait 2 s",
+        &format!(
+            "write 17 1; after 50 ms move shard_a n3 n2 n4; {earlier}when membership_applied on n3 crash n1; crash n2; \
+             after 1 s write 17 2; wait 2 s"
+        ),
     );
     assert_eq!(rescue(&run, &[1, 2], 17), (Some(1), false));
     assert_eq!(rescue(&run, &[3, 4], 17), (Some(2), true));

@@ -47,6 +47,7 @@ test('figure 8 takes at most 25 actions', async ({ page }) => {
   await act('Restart n1');
   await act('Time out n1', 'n1 has not won');
   await act('Time out n1', 'n1 has a majority');
+  await act(/^Continue/, 'it lacks entry 2');
   await act(/^Continue/, 'older term');
   expect((await nodesWith(page, 'open', '= 10')).length).toBeGreaterThanOrEqual(3);
   await act('Crash n1');
@@ -54,7 +55,8 @@ test('figure 8 takes at most 25 actions', async ({ page }) => {
   await act('Restart n5');
   await act('Time out n5', 'n5 has not won');
   await act('Time out n5', 'n5 has a majority');
-  await act(/^Continue/, 'its entry 7 of term 6, although a majority had it');
+  await act(/^Continue/, 'its entry 2 has another term');
+  await act(/^Continue/, 'its entry 2 of term 1, although a majority had it');
   expect(act.count).toBeLessThanOrEqual(25);
 });
 

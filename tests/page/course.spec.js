@@ -113,11 +113,13 @@ test('"Try it yourself" keeps the moment, and drops the rest of the lesson', asy
 
 test('a client that a lesson has cut off can be reconnected', async ({ page }) => {
   await page.setViewportSize({ width: 375, height: 667 });
-  await open(page, '?speed=10#scenario=why-old-term');
-  await expect(answersOf(page)).toHaveCount(3);
-  await button(page, 'Try it yourself').click();
+  await open(page, '?speed=10#scenario=why-vote');
+  await finishLesson(page);
   await expect(page.getByRole('switch', { name: 'Hold timers' })).toBeInViewport({ ratio: 1 });
   await button(page, 'Reconnect').click();
+  await expect(button(page, 'Reconnect')).toBeHidden();
+  await page.getByRole('button', { name: /^Write/ }).click();
+  await expect(page.locator('.exchange').last()).toContainText('#4 write');
   await expect(page.locator('.exchange').last()).toContainText('done');
 });
 

@@ -19,7 +19,7 @@ for (const query of ['', '&lecture', '&embed']) {
     await finishLesson(page);
     await expect(mainButton(page, 'Switch it off')).toBeVisible();
     await expect(lastRequest(page)).toHaveText(/read key 3\s+20\s/);
-    await page.getByRole('switch', { name: 'Check the epoch at apply' }).press('Enter');
+    await page.getByRole('switch', { name: 'Check the range at apply' }).press('Enter');
     await expect(lastRequest(page)).toHaveText(/read key 3\s+10, not 20/);
     await expect(lastRequest(page)).toBeInViewport({ ratio: 1 });
     await expect(page.getByTestId('rule')).toBeFocused();
@@ -38,7 +38,7 @@ test('a link and a picture of a run without its rule say so', async ({ page, con
   const download = page.waitForEvent('download');
   await page.locator('[data-export="scene svg"]').click();
   const picture = await readFile(await (await download).path(), 'utf8');
-  expect(picture).toContain('Rule switched off: Check the epoch of a read');
+  expect(picture).toContain('Rule switched off: Check the range of a read');
   expect(picture).toContain('>nothing, not ');
   expect(picture).not.toContain('>Write<');
 

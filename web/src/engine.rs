@@ -10,7 +10,7 @@ use shardscope_sim::view::{
     Interruption, MarkedEvent, MessageDiagram, OperationsView, ScenarioView, View,
 };
 use shardscope_sim::{
-    Challenge, Check, CommandReference, Commentary, CourseUnit, Key, Lesson, Load,
+    Challenge, Check, CommandReference, Commentary, CourseUnit, Key, Lesson, Load, NodeId,
     OPENRAFT_VERSION, Options, Question, Reading, Recording, ReplayPlan, SCENARIOS, SOURCE_DIGEST,
     Scenario, SceneDetails, Script, ScriptFile, SeekPlan, Session, ShardId, Simulation,
     TestAssertions, VERSION,
@@ -129,6 +129,19 @@ shardscope_engine::declare_calls! {
             self.0 = Session::new(&load.options(self.simulation().options().seed))?;
         }
 
+        /// Replaces the run by the same one with other rules, and with these logs at its start. Each is a line of a
+        /// script, without the word `given`.
+        fn startFromLogs(&mut self, logs: Vec<String>, paper_rules: bool) -> () {
+            let given = logs.iter().map(|it| it.parse()).collect::<Result<_, _>>().map_err(Error::Options)?;
+            self.0 = Session::new(&Options { given, paper_rules, ..self.simulation().options().clone() })?;
+        }
+
+        /// The terms of each voter's given entries, with its given term or 0, and whether the paper's rules are on.
+        fn startingLogs(&mut self) -> (Vec<(Vec<u64>, u64)>, bool) {
+            let options = self.simulation().options();
+            (options.given_terms(), options.paper_rules)
+        }
+
         /// The load of this run.
         fn currentLoad(&mut self) -> Load {
             Load::of(self.simulation().options())
@@ -153,8 +166,8 @@ shardscope_engine::declare_calls! {
         }
 
         /// How long a node of this shard must wait before it times out, so that no lease of a lost leader refuses it.
-        fn nsUntilElection(&mut self, shard: ShardId) -> u64 {
-            self.simulation().time_until_election(shard).as_nanos() as u64
+        fn nsUntilElection(&mut self, shard: ShardId, node: NodeId) -> u64 {
+            self.simulation().time_until_election(shard, node).as_nanos() as u64
         }
 
         /// The moment before the last manual command; `null` if there was none.

@@ -228,8 +228,15 @@ const ACTIONS = {
   replica: [
     [
       'Campaign',
-      'Expire its election timeout now, so that it starts an election',
+      'Expire its election timeout now, so that it starts an election without a pre-vote',
       ({ shard, node }) => ({ type: 'elect', shard, node }),
+      ({ replica }) =>
+        !['follower', 'candidate'].includes(replica?.role ?? '') && 'Only a follower can campaign',
+    ],
+    [
+      'Pre-vote',
+      'Let it ask whether it could win, and start an election only then',
+      ({ shard, node }) => ({ type: 'pre_vote', shard, node }),
       ({ replica }) =>
         !['follower', 'candidate'].includes(replica?.role ?? '') && 'Only a follower can campaign',
     ],

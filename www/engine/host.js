@@ -53,7 +53,7 @@ export const QUERIES = /** @type {const} */ ({
     'summary',
     'summaryWithSeed',
   ],
-  wasm: ['course', 'currentLoad', 'recentKeys', 'rustTest', 'testAssertions'],
+  wasm: ['course', 'currentLoad', 'recentKeys', 'rustTest', 'startingLogs', 'testAssertions'],
 });
 
 export class EngineHost {
@@ -90,6 +90,15 @@ export class EngineHost {
   startWithLoad(load) {
     const { run, reporter } = this.#begin(() => this.#engine.startWithLoad(load));
     run.showFirstView();
+    return reporter.reportBranch();
+  }
+
+  /**
+   * @param {string[]} logs
+   * @param {boolean} hasPaperRules
+   */
+  startFromLogs(logs, hasPaperRules) {
+    const { reporter } = this.#begin(() => this.#engine.startFromLogs(logs, hasPaperRules));
     return reporter.reportBranch();
   }
 
@@ -328,7 +337,7 @@ export class EngineHost {
     const { followsLesson, hasClassroomTools } = run.commentary() ?? {};
     // The rest of a lesson under load would change a layout that no longer exists.
     const endsLesson = followsLesson && !hasClassroomTools && run.position.isRunningScript;
-    if (command.type === 'elect') this.#outlastLeases(command);
+    if (command.type === 'elect' || command.type === 'pre_vote') this.#outlastLeases(command);
     run.submit(command);
     if (endsLesson) {
       this.#simulator.runScript('');
@@ -344,7 +353,7 @@ export class EngineHost {
   #outlastLeases({ shard, node }) {
     const { run } = this.#now;
     const { timeNs, isInPast, isRunningScript } = run.position;
-    const waitNs = isRunningScript ? 0 : this.#source.wasm?.engine.nsUntilElection(shard);
+    const waitNs = isRunningScript ? 0 : this.#source.wasm?.engine.nsUntilElection(shard, node);
     if (!waitNs) return;
     if (isInPast) {
       this.#engine.branchWithoutRest();

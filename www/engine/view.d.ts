@@ -63,6 +63,10 @@ export declare class Engine {
   challengeOpening(): string | null;
   /** Replaces the run by the four phases under another load, with the same seed. */
   startWithLoad(load: Load): null;
+  /** Replaces the run by the same one with other rules, and with these logs at its start. Each is a line of a script, without the word `given`. */
+  startFromLogs(logs: Array<string>, paper_rules: boolean): null;
+  /** The terms of each voter's given entries, with its given term or 0, and whether the paper's rules are on. */
+  startingLogs(): [Array<[Array<number>, number]>, boolean];
   /** The load of this run. */
   currentLoad(): Load;
   /** The key of each request that was served in the last second. */
@@ -72,7 +76,7 @@ export declare class Engine {
   /** What the clients get in each run of the run's lesson. The caller restores the memory afterwards. */
   lessonEndings(): Array<Array<string>>;
   /** How long a node of this shard must wait before it times out, so that no lease of a lost leader refuses it. */
-  nsUntilElection(shard: ShardId): number;
+  nsUntilElection(shard: ShardId, node: NodeId): number;
   /** The moment before the last manual command; `null` if there was none. */
   beforeLastCommand(): SeekTarget | null;
   /** Plans a seek to a moment of a branch: the keyframe to restore first, if any, and the text for `resume`. */
@@ -454,7 +458,13 @@ export type Command = { "type": "next_phase" } | { "type": "phase",
   /** Which node. */
   node: NodeId, } | { "type": "undrain",
   /** Which node. */
-  node: NodeId, };
+  node: NodeId, } | { "type": "pre_vote",
+  /** Of which shard. */
+  shard: ShardId,
+  /** On which node. */
+  node: NodeId, } | { "type": "client",
+  /** Its number, from 1. */
+  number: number, };
 
 export type CommandReference = {
   /** What it is about. */
@@ -576,6 +586,8 @@ export type Destination = {
   /** The nodes of its learners. */
   learners: Array<number>, };
 
+export type Deviation = "pre-vote" | "lease" | "step-down" | "leased-writes" | "refusal-term" | "stored-vote" | "one-leader" | "empty-entry" | "next-index" | "first-term" | "split-writes";
+
 export type DiskFault = "full" | "stuck" | "slow" | "lost";
 
 export type DistinguishingEvent = {
@@ -676,7 +688,9 @@ export type Focus = {
   /** The id and the content of each message that matters, the most important first. */
   labels: Array<[number, string]>,
   /** A client whose route was refused, and its new routes. */
-  rerouted: [number, Array<string>] | null, };
+  rerouted: [number, Array<string>] | null,
+  /** `None` unless the stage shows every entry and message of a single shard. */
+  paper: Paper | null, };
 
 export type ForeignSetting = {
   /** The system. */
@@ -1100,6 +1114,52 @@ export type Outcome = {
   /** Median latency of these operations, including retries; `None` without one. */
   latencyNs: number | null, };
 
+export type Paper = {
+  /** One for each replica. */
+  states: Array<PaperState>,
+  /** The latest calls, and that of the sentence. */
+  calls: Array<PaperCall>,
+  /** The request of the call that the sentence is about. */
+  call: number | null, };
+
+export type PaperCall = {
+  /** The ids of the request, and of the reply once that is sent. */
+  messages: Array<number>,
+  /** Such as `AppendEntries`. */
+  name: string,
+  /** The node of the sender. */
+  from: number,
+  /** The node of the receiver. */
+  to: number,
+  /** The arguments. */
+  fields: Array<[string, string]>,
+  /** Whether each check has passed, and the check in the receiver's words. Empty until the request arrives. */
+  checks: Array<[boolean, string]>,
+  /** The results. Empty until the reply is sent. */
+  reply: Array<[string, string]>,
+  /** The indexes of the two entries that are compared: the sender's, and the receiver's. */
+  compared: [number, number],
+  /** Whether that comparison has failed. */
+  isMismatch: boolean,
+  /** The term of the compared entry, if the receiver has deleted it. */
+  deletedTerm: number | null, };
+
+export type PaperState = {
+  /** Its node. */
+  node: number,
+  /** The latest term that it knows. */
+  currentTerm: number,
+  /** The node that its stored vote names. */
+  votedFor: number | null,
+  /** The last entry that it knows to be committed. */
+  commitIndex: number,
+  /** The last entry that it has applied. */
+  lastApplied: number,
+  /** From which entry the newest leader sends. */
+  nextIndex: number | null,
+  /** Up to which entry that leader knows both logs to be equal. */
+  matchIndex: number | null, };
+
 export type PartitionSide = {
   /** Its nodes, by id. */
   nodes: Array<number>,
@@ -1470,7 +1530,7 @@ export type RowEntry = {
   index: number,
   /** Its term; 0 if the replica's log does not have it. */
   term: number,
-  /** Its content. */
+  /** Its content; empty for a given entry that writes nothing. */
   words: Array<string>,
   /** What has happened to it, if that is unusual. */
   note: string,
@@ -1757,6 +1817,8 @@ export type StepCaption = {
   focus: Focus | null,
   /** The name and the question of the lesson that explains it. */
   why: [string, string] | null,
+  /** Where it would be false of the Raft paper or of TiKV. */
+  deviation: Deviation | null,
   /** Stable name, for links. */
   id: string,
   /** The phase, from 1 to 4; 0 in a built-in scenario. */
@@ -1802,7 +1864,7 @@ export type TestResult = {
   /** The text of its last check. */
   text: string, digest: string, timeNs: number, };
 
-export type Topic = "" | "add-learner" | "answer" | "applied" | "apply-split" | "balancing" | "benefit" | "campaign" | "caught-up" | "child-leads" | "clocks" | "commit" | "compacted" | "confirming" | "copied" | "crash" | "deposed" | "destroy" | "diverged" | "drain" | "dropped" | "ending" | "first-commit" | "goal" | "half-lost" | "healed" | "held" | "hot" | "is-hot" | "isolated" | "joint" | "late" | "leader" | "leads" | "learner-given-up" | "lease-ended" | "leave-joint" | "lesson" | "load" | "logged" | "majority" | "merge-absorb" | "merge-cancelled" | "merge-confirm" | "merged" | "merge-decide" | "merge-freeze" | "merge-propose" | "merge-start" | "minority" | "moved" | "move-requested" | "not-carried-out" | "not-resent" | "not-won" | "old-entry" | "overwritten" | "own-learners" | "own-split" | "pre-vote" | "promote" | "propose-split" | "refused" | "remove" | "repaired" | "replacing" | "request" | "resent" | "restart" | "room" | "script-waits" | "separated" | "silence" | "slept" | "snapshot" | "split" | "split-lost" | "split-requested" | "split-vote" | "stale-read" | "stale-route" | "start" | "stepped-down" | "stuck" | "timers" | "transfer" | "transfer-failed" | "transfer-requested" | "two-shards" | "verdict" | "vote" | "woke" | "won" | "won-back" | "write-passes" | "written";
+export type Topic = "" | "add-learner" | "answer" | "applied" | "apply-split" | "balancing" | "benefit" | "campaign" | "caught-up" | "child-leads" | "clocks" | "commit" | "compacted" | "confirming" | "copied" | "crash" | "deposed" | "destroy" | "diverged" | "drain" | "dropped" | "ending" | "first-commit" | "goal" | "half-lost" | "healed" | "held" | "hot" | "is-hot" | "isolated" | "joint" | "late" | "leader" | "leads" | "learner-given-up" | "lease-ended" | "leave-joint" | "lesson" | "load" | "logged" | "majority" | "merge-absorb" | "merge-cancelled" | "merge-confirm" | "merged" | "merge-decide" | "merge-freeze" | "merge-propose" | "merge-start" | "minority" | "mismatch" | "moved" | "move-requested" | "not-carried-out" | "not-resent" | "not-won" | "old-entry" | "overwritten" | "own-learners" | "own-split" | "pre-vote" | "promote" | "propose-split" | "refused" | "remove" | "repaired" | "replacing" | "request" | "resent" | "restart" | "room" | "script-waits" | "separated" | "silence" | "slept" | "snapshot" | "split" | "split-lost" | "split-requested" | "split-vote" | "stale-read" | "stale-route" | "start" | "stepped-down" | "stuck" | "timers" | "transfer" | "transfer-failed" | "transfer-requested" | "two-shards" | "verdict" | "vote" | "woke" | "won" | "won-back" | "write-passes" | "written";
 
 export type Traffic = {
   /** The kind. */

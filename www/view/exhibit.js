@@ -1,13 +1,14 @@
 // The line below the cluster. It has facts that the picture lacks: the fields of a split, its impact, or what the move
 // has gained. In the classroom and after a lesson, it offers requests and the timers' switch. Its button opens the explanation with the code.
 
+import { GivenDialog } from '../controls/given.js';
 import { buttonById, byId, setAttribute, setText } from '../dom.js';
 import { awaitsFigures, FIGURES_NS } from '../engine/stops.js';
 import { count, span } from '../format.js';
 import { html, nothing, render } from '../vendor/lit-html.js';
 import { GLYPHS } from './entries.js';
 import { ENDING, FIRST_VIEW, headlineOf, stopOf } from './headline.js';
-import { hasClassroomTools } from './next-action.js';
+import { hasClassroomTools, isClassroom } from './next-action.js';
 
 /** @import { Session } from '../session.js' */
 /** @import { Command, Excerpt, Shard, SplitEntry, State, Topic, View } from '../types.d.ts' */
@@ -27,6 +28,7 @@ export class Exhibit {
   constructor(explanation, session) {
     this.session = session;
     this.explanation = explanation;
+    this.given = new GivenDialog(session);
     this.root = byId('exhibit');
     this.evidence = byId('evidence');
     this.button = buttonById('explain');
@@ -45,7 +47,7 @@ export class Exhibit {
     const { client, holdsTimers = false } = state.commentary ?? {};
     render(
       client && hasClassroomTools(state)
-        ? this.#drawTools(client.nextWrite, holdsTimers, state.view)
+        ? this.#drawTools(client.nextWrite, holdsTimers, state.view, isClassroom(state))
         : evidenceFor(stop, state, state.view),
       this.evidence,
     );
@@ -55,8 +57,9 @@ export class Exhibit {
    * @param {[key: number, value: number]} write
    * @param {boolean} holdsTimers
    * @param {View} view
+   * @param {boolean} canSetLogs
    */
-  #drawTools([key, value], holdsTimers, { nodes }) {
+  #drawTools([key, value], holdsTimers, { nodes }, canSetLogs) {
     const { session } = this;
     /** @type {Command[]} */
     const repairs = nodes
@@ -67,6 +70,7 @@ export class Exhibit {
       <button type="button" @click=${() => session.submitAndAnswer({ type: 'write', key, value })}>Write ${value}</button>
       <button type="button" @click=${() => session.submitAndAnswer({ type: 'read', key })}>Read key ${key}</button>
       ${repairs.length > 0 ? html`<button type="button" title="Let the client reach all nodes again" @click=${reconnect}>Reconnect</button>` : nothing}
+      ${canSetLogs ? html`<button type="button" aria-haspopup="dialog" @click=${() => this.given.open()}>Set the logs</button>` : nothing}
       <button type="button" class="rule timers" role="switch" aria-checked=${holdsTimers} @click=${() => (holdsTimers ? session.submitAndShow({ type: 'release_timers' }) : session.submit({ type: 'hold_timers' }))}><i></i>Hold timers</button>
     </span>`;
   }

@@ -11,12 +11,13 @@ import { ROWS_ROOMY } from './rows.js';
  * What there is to draw. `order` has the ids of the nodes from left to right, and `sites` the number of each one's
  * site, if there are several. `hasSleeping` means that some shards have no row. `values` is the number of keys, if cells show their
  * values. The log of `logShard` is open, with up to `entries` rows. `hasLabels` keeps room for the words of messages and
- * quorums. `hasClient` replaces the queues by the requests of one client.
+ * quorums. `hasClient` replaces the queues by the requests of one client. `isPaper` gives terms a hue and opens calls.
+ * `hasVariables` adds the variables of the Raft paper, and keeps all rows of the log.
  * @typedef {{
  *   width: number, height: number, nodes: number, order: number[], sites: number[], rows: import('./rows.js').Row[],
  *   hasSleeping: boolean, keyed: boolean, values: number, logShard: number, entries: number, hasLabels: boolean,
  *   clients: number, hasClient: boolean, hasBar: boolean, hasHandle: boolean, hasGauges: boolean, hasLinks: boolean,
- *   hasWalls: boolean,
+ *   hasWalls: boolean, isPaper: boolean, hasVariables: boolean,
  * }} Size
  */
 
@@ -28,7 +29,7 @@ const [STACKED_BELOW, ROOMY_FROM] = [92, 130];
 const DISTANCE = 0.07;
 /** From this ratio of width to height on, the one client stands beside the nodes. */
 const WIDE = 2.15;
-const CLIENT_WIDTH = { beside: 0.28, below: 440 };
+const CLIENT_WIDTH = { beside: 0.28, below: 440, ofCall: 680 };
 
 export class Geometry {
   /** @param {Size} size */
@@ -40,8 +41,8 @@ export class Geometry {
     this.showsAllRows = this.rows <= ROWS_ROOMY && !size.hasSleeping;
     /** Whether keys, nodes and clients stay pinned while the rows scroll beneath them. */
     this.pinsNodes = this.rows > ROWS_ROOMY;
-    /** The margin for the indexes of a log. */
-    this.left = width < 500 ? 19 : 30;
+    /** The margin for the indexes of a log, and for the names of variables. */
+    this.left = size.hasVariables ? (width < 500 ? 66 : 84) : width < 500 ? 19 : 30;
     /** The gap between two nodes. */
     this.gap = width < 500 ? 3 : width < 790 ? 7 : 13;
     const isClientBeside = size.hasClient && width > size.height * WIDE;
@@ -85,7 +86,7 @@ export class Geometry {
     /** Each row, with the top and the whole height of its replicas. */
     this.rowsAt = heights.rows.map((row) => {
       const at = { ...row, y: y + row.lane, h: row.chipH + row.keysH + row.logH };
-      y = at.y + at.h + row.labelH;
+      y = at.y + at.h + row.labelH + row.stateH;
       return at;
     });
     this.cardH = y + spareH + footH - this.top;
@@ -94,12 +95,16 @@ export class Geometry {
       this.top + (this.pinsNodes ? headH + linksH + scrolledH + footH : this.cardH);
     /** The number of rows of the open log. */
     this.entries = heights.entries;
+    /** The number of the paper's variables that are shown. */
+    this.variables = heights.variables;
     /** How many client dots fit side by side; 0 if each client has a line of text. */
     this.dotsInLine = heights.hasDots ? heights.dotsInLine : 0;
     this.hasQueues = queueH > QUEUE_GAP;
     this.clientStep = heights.hasDots ? DOT.step : (queueH - QUEUE_GAP) / Math.max(1, size.clients);
     this.clientLaneH = clientLaneH;
-    const w = Math.min(CLIENT_WIDTH.below, this.width - this.left - 1);
+    // A call needs the margin too, and must not scroll sideways.
+    const [from, to] = size.hasVariables && width < 790 ? [12, width] : [this.left, this.width];
+    const w = Math.min(size.isPaper ? CLIENT_WIDTH.ofCall : CLIENT_WIDTH.below, to - from - 1);
     /** The box of the one client; `null` if there are queues. */
     this.clientBox = !size.hasClient
       ? null
@@ -111,7 +116,7 @@ export class Geometry {
             h: this.cardH,
           }
         : {
-            x: (this.left + this.width - w) / 2,
+            x: (from + to - w) / 2,
             y: this.nodesBottom + clientLaneH,
             w,
             h: heights.clientH,
@@ -142,6 +147,7 @@ export class Geometry {
         lineH: 0,
         logH: 0,
         labelH: 0,
+        stateH: 0,
       }
     );
   }

@@ -19,7 +19,7 @@ const WORDS = [
   ['frozen shard', 'serves nothing until its left neighbour absorbs it, or the merge is cancelled'],
   ['descriptor', 'id, range, epoch and replicas of a shard'],
   ['leader', 'the replica that proposes entries and answers reads; at most one in each term'],
-  ['term', 'the number of an election; a new shard starts in term 5, as in TiKV'],
+  ['term', 'the number of an election; a shard from a split starts after term 5, as in TiKV'],
   ['majority', 'more than half of all voters, whether they are up or not; also called a quorum'],
   ['apply', 'to carry out a committed entry, which changes the values of a replica'],
   ['voter', 'a replica with a vote; a majority of the voters must store each entry'],

@@ -9,10 +9,10 @@ import { COLUMNS, ROWS_ROOMY } from './rows.js';
 /** @typedef {[least: number, fair: number, most: number]} Range */
 /**
  * The heights within a row: the lane of its messages, the role and text of a replica, its keys, a line of these, its
- * log, and the labels of its quorums. `lineH` is 0 if keys are drawn as strips.
- * @typedef {{ lane: number, chipH: number, keysH: number, lineH: number, logH: number, labelH: number }} RowHeights
+ * log, the labels of its quorums, and its variables. `lineH` is 0 if keys are drawn as strips.
+ * @typedef {{ lane: number, chipH: number, keysH: number, lineH: number, logH: number, labelH: number, stateH: number }} RowHeights
  */
-/** @typedef {{ entries: number, requests: number, hasDots: boolean, hasBlocks: boolean, isTight: boolean }} Plan */
+/** @typedef {{ entries: number, requests: number, variables: number, hasDots: boolean, hasBlocks: boolean, isTight: boolean }} Plan */
 
 /** A client as a numbered dot. */
 export const DOT = { size: 17, step: 18 };
@@ -21,7 +21,7 @@ export const QUEUE_GAP = 8;
 /** Clients are hidden if their dots would need more lines than this: nobody counts that many. */
 const DOT_LINES_MAX = 6;
 /** @type {RowHeights} */
-const CONDENSED = { lane: 8, chipH: 26, keysH: 8, lineH: 0, logH: 0, labelH: 0 };
+const CONDENSED = { lane: 8, chipH: 26, keysH: 8, lineH: 0, logH: 0, labelH: 0, stateH: 0 };
 /** @type {Range} */
 const NO_HEIGHT = [0, 0, 0];
 
@@ -30,10 +30,12 @@ const NO_HEIGHT = [0, 0, 0];
  * @param {{ colW: number, isStacked: boolean, isClientBeside: boolean }} columns
  */
 export function heightsOf(size, columns) {
+  const keepsLog = size.hasVariables || (size.isPaper && !size.keyed && size.entries > 5);
   /** @type {(entries: number, requests: number, hasDots: boolean, hasBlocks: boolean, isTight: boolean) => Plan} */
   const plan = (entries, requests, hasDots, hasBlocks, isTight) => ({
-    entries: Math.min(entries, size.entries),
+    entries: keepsLog ? size.entries : Math.min(entries, size.entries),
     requests,
+    variables: size.hasVariables ? (hasBlocks ? 6 : 4) : 0,
     hasDots: hasDots || columns.isStacked,
     hasBlocks:
       size.values > 0 ||
@@ -62,9 +64,9 @@ export function heightsOf(size, columns) {
   const rows = size.rows.map(({ lines }, i) => {
     const ranges = parts.rows[i];
     if (!ranges) return CONDENSED;
-    const [lane = 0, chipH = 0, keysH = 0, logH = 0, labelH = 0] = ranges.map(sized);
+    const [lane = 0, chipH = 0, keysH = 0, logH = 0, labelH = 0, stateH = 0] = ranges.map(sized);
     const lineH = chosen.hasBlocks ? (keysH - 4) / (size.values > 0 ? 1 : lines) : 0;
-    return { lane, chipH, keysH, lineH, logH, labelH };
+    return { lane, chipH, keysH, lineH, logH, labelH, stateH };
   });
   return { ...fixed, ...chosen, rows, dotsInLine: dotsIn(columns.colW) };
 }
@@ -104,8 +106,9 @@ function partsOf(size, { colW, isStacked, isClientBeside }, plan) {
       !size.keyed
         ? NO_HEIGHT
         : plus(values > 0 ? [17, 36, 44] : plan.hasBlocks ? block : [3, 5, 8], 4),
-      isOpen ? plus(times([18, 23, 29], plan.entries), 2) : NO_HEIGHT,
+      isOpen ? plus(times([plan.entries > 5 ? 16 : 18, 23, 29], plan.entries), 2) : NO_HEIGHT,
       isOpen && size.hasLabels ? [20, 22, 26] : NO_HEIGHT,
+      times([13, 15, 17], plan.variables),
     ];
     return ranges;
   };
@@ -131,7 +134,13 @@ function partsOf(size, { colW, isStacked, isClientBeside }, plan) {
     clientLaneH: size.hasClient ? [21, 30, 48] : NO_HEIGHT,
     clientH:
       size.hasClient && !isClientBeside
-        ? plus(times([15, 17, 20], plan.requests + 1), 6)
+        ? plus(
+            times(
+              [15, 17, 20],
+              (size.hasVariables ? (size.width < 500 ? 4 : 3) : plan.requests) + 1,
+            ),
+            6,
+          )
         : NO_HEIGHT,
   };
   return { fixed, rows: many ? [] : size.rows.map(row) };

@@ -20,8 +20,9 @@ const LABEL_HEIGHT = 17;
  * @param {View} view
  * @param {Geometry} geometry
  * @param {SVGGElement} root
+ * @param {number[]} [open] the messages of the open call; no others get words
  */
-export function drawLabels(focus, state, view, geometry, root) {
+export function drawLabels(focus, state, view, geometry, root, open) {
   /** @type {Box[]} */
   const taken = [];
   const end = geometry.card((geometry.size.order.at(-1) ?? 1) - 1).x + geometry.colW;
@@ -42,7 +43,8 @@ export function drawLabels(focus, state, view, geometry, root) {
   };
   const isSlow = !state.playing || state.speed <= 0.12;
   const flights = (isSlow ? (focus?.labels ?? []) : []).map(([id, text]) => {
-    const message = text ? view.messages.find((it) => it.id === id) : undefined;
+    const message =
+      text && (open?.includes(id) ?? true) ? view.messages.find((it) => it.id === id) : undefined;
     const curve = message && curveOf(message, view, geometry);
     if (!message || !curve) return nothing;
     const words = isWaiting(message, state)
@@ -71,7 +73,7 @@ export function drawLabels(focus, state, view, geometry, root) {
   );
   // Heartbeats are lost all the time, and must not hide a rarer message.
   const named = losses
-    .filter(({ lost }) => focus && lost.label)
+    .filter(({ lost }) => focus && lost.label && !open)
     .sort((a, b) => +a.lost.isRoutine - +b.lost.isRoutine);
   const lost = named.map(({ lost: { label }, curve, part }) =>
     drawLabel(`lost: ${label}`, curve, part, true),
@@ -82,7 +84,7 @@ export function drawLabels(focus, state, view, geometry, root) {
 /** @type {(text: string, receiver: string, curve: Curve) => string} */
 function withArrow(text, receiver, { from, to }) {
   if (Math.abs(from.y - to.y) > 2) return `${from.y > to.y ? '↑' : '↓'} ${text}`;
-  const name = receiver === 'c1' ? 'client' : receiver;
+  const name = receiver.startsWith('c') ? 'client' : receiver;
   return from.x < to.x ? `${text} ▸ ${name}` : `${name} ◂ ${text}`;
 }
 

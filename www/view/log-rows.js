@@ -49,6 +49,8 @@ export class OpenLog {
   constructor(root, bandRoot) {
     this.root = root;
     this.bandRoot = bandRoot;
+    /** The index of each row. @type {number[]} */
+    this.indexes = [];
   }
 
   /**
@@ -63,13 +65,16 @@ export class OpenLog {
       return;
     }
     const indexes = log.indexes.slice(0, geometry.entries).sort((a, b) => a - b);
+    this.indexes = indexes;
     const entries = log.entries.filter(({ index }) => indexes.includes(index));
+    // The mark of nextIndex reaches into the margin.
+    const right = geometry.left - (geometry.size.hasVariables ? 6 : 2);
     const drawIndex = (/** @type {number} */ index, /** @type {number} */ position) => {
       const { y, h } = geometry.entry(0, position);
       const text = index < 1e4 ? `${index}` : `…${index % 100}`;
       const size = sizeToFit(text, geometry.left - 2, geometry.font.small);
       const isAfterGap = index - (indexes[position - 1] ?? index) > 1;
-      return svg`<path class="gap" d=${isAfterGap ? `M3 ${y - 2}H${geometry.left}` : ''}></path><text class="small index ${index === log.subject ? 'subject' : ''}" x=${geometry.left - 2} y=${y + h / 2 + 4} .style=${`font-size: ${size}px`}>${text}</text>`;
+      return svg`<path class="gap" d=${isAfterGap ? `M3 ${y - 2}H${geometry.left}` : ''}></path><text class="small index ${index === log.subject ? 'subject' : ''}" x=${right} y=${y + h / 2 + 4} .style=${`font-size: ${size}px`}>${text}</text>`;
     };
     const draw = (/** @type {RowEntry} */ entry) =>
       drawEntry(entry, indexes.indexOf(entry.index), entry.index === log.subject, view, geometry);
@@ -108,14 +113,21 @@ function drawEntry(
   const { x, y, w, h } = geometry.entry(replica.node - 1, position);
   const size = geometry.font.small;
   const termW =
-    term === 0 ? 0 : Math.max(geometry.roomy ? h : 0, widthOf(`${term}`, size, true) + 6);
+    term === 0 || words.length === 0
+      ? 0
+      : Math.max(geometry.roomy ? h : 0, widthOf(`${term}`, size, true) + 6);
+  const wordings = words.length > 0 ? words : [`term ${term}`, `${term}`];
   const [left, baseline] = [termW + (geometry.roomy ? 6 : 2), h / 2 + size * 0.36];
   const room = w - left - (geometry.roomy ? 5 : 1);
-  const withNote = note ? fitting(words, room - widthOf(note, size) - 4, size, isSubject) : '';
+  const withNote = note ? fitting(wordings, room - widthOf(note, size) - 4, size, isSubject) : '';
   const text =
-    withNote || fitting(words, room, size, isSubject) || shortened(words.at(-1) ?? '', room, size);
+    withNote ||
+    fitting(wordings, room, size, isSubject) ||
+    shortened(wordings.at(-1) ?? '', room, size);
+  const isCentred = words.length === 0 && !withNote;
   const [node, isEntry] = [nodeName(replica.node), term > 0];
-  const look = `entry ${state} term-${term % 3} ${isSubject ? 'subject' : ''} ${replica.role === 'asleep' ? 'on-disk' : ''}`;
+  const shade = geometry.size.isPaper && isEntry ? `tinted ${hue(term)}` : `term-${term % 3}`;
+  const look = `entry ${state} ${shade} ${isSubject ? 'subject' : ''} ${replica.role === 'asleep' ? 'on-disk' : ''}`;
   const label = [
     `entry ${index} on ${node}`,
     isEntry && `term ${term}`,
@@ -127,8 +139,8 @@ function drawEntry(
     data-testid=${isEntry ? 'entry' : nothing} data-node=${node} data-shard=${shardName(view, replica.shard)} data-index=${index} data-term=${term}>
     <rect class="back" rx="4" width=${w} height=${h}></rect>
     <rect class="term" rx="4" width=${termW} height=${h}></rect>
-    <text class="small term" x=${termW / 2} y=${baseline}>${term || ''}</text>
-    <text class="small words" x=${left} y=${baseline}>${text}</text>
+    <text class="small term" x=${termW / 2} y=${baseline}>${termW > 0 ? term : ''}</text>
+    <text class="small words ${isCentred ? 'centred' : ''}" x=${isCentred ? w / 2 : left} y=${baseline}>${text}</text>
     <text class="small remark" x=${left + room} y=${baseline}>${withNote && note}</text>
   </g>`;
 }

@@ -31,6 +31,8 @@ const [FADES_FROM, FADED, LINGER] = [4, 14, 40];
 const STILL_AT = 0.62;
 /** With reduced motion, a lettered dot takes the first of these positions that is `DOT_GAP` pixels from the other dots. */
 const [STILL_PLACES, DOT_GAP] = [[STILL_AT, 0.5, 0.74, 0.38, 0.86, 0.26, 0.14], 16];
+/** How far a paused dot may move along its way to find a free place, the nearest first. */
+const SHIFTS = Array.from({ length: 25 }, (_, i) => (i % 2 ? i + 1 : -i) / 50);
 /** The smoothing factor: the fraction of its weight that a curve keeps from the last frame. */
 const MEMORY = 0.92;
 /** Smaller changes of a curve's width cannot be seen, and each one costs a repaint. */
@@ -63,8 +65,9 @@ export class Messages {
    * @param {View} view
    * @param {Geometry} geometry
    * @param {(row: number) => boolean} isRowVisible whether a row can be seen
+   * @param {number[]} [open] the messages of the open call; all others recede
    */
-  update(state, view, geometry, isRowVisible) {
+  update(state, view, geometry, isRowVisible, open) {
     const showsWidths = state.playing && state.speed > DOTS_UP_TO;
     if (view !== this.seen || geometry !== this.fitted)
       this.#follow(view, geometry, showsWidths, isRowVisible);
@@ -75,7 +78,9 @@ export class Messages {
       arc.chosen = arc.link === link;
     }
     const isMoving = state.playing || state.isServing;
-    const taken = state.reducedMotion && state.isDetailed ? [] : null;
+    // A reader who pauses to open a message must be able to reach each dot.
+    const spreads = state.reducedMotion ? state.isDetailed : geometry.size.isPaper && !isMoving;
+    const taken = spreads ? [] : null;
     for (const [id, dot] of this.dots) {
       // labels.js shows the losses that the engine reports.
       if (dot.hasEnded(state.drawnNs, isMoving) || (dot.lost && state.sceneDetails)) {
@@ -84,6 +89,7 @@ export class Messages {
         continue;
       }
       const isChosen = kind === 'message' && id === chosen;
+      dot.recedes = open !== undefined && !open.includes(id);
       if (showsWidths) dot.remove();
       else dot.draw(this.dotRoot, state, isChosen, taken);
       dot.arc.dotCount += 1;
@@ -176,7 +182,9 @@ export class Messages {
 export function curveOf({ shard, from, to }, view, geometry) {
   const [a, b] = [nodeAtEnd(view, from), nodeAtEnd(view, to)];
   if (a && b) return geometry.hop(a - 1, b - 1, Math.max(0, geometry.rowOf(shard)));
-  return (a || b) && (from === 'c1' || to === 'c1') ? geometry.call((a || b) - 1, !a) : null;
+  return (a || b) && [from, to].some((end) => /^c\d/.test(end))
+    ? geometry.call((a || b) - 1, !a)
+    : null;
 }
 
 /** @type {(message: Message, state: State) => boolean} */
@@ -260,6 +268,7 @@ class Dot {
     this.arc = arc;
     this.lost = false;
     this.arrived = false;
+    this.recedes = false;
     /** Created when it is first drawn, which never happens at high speeds. */
     /** @type {SVGGElement | null} */
     this.element = null;
@@ -323,8 +332,9 @@ class Dot {
   draw(root, state, chosen, taken) {
     const { shard, reply, ok } = this.message;
     const { curve } = this.arc;
-    const free = taken && freePlace(curve, taken);
-    const { x, y } = free ?? along(curve, progressOf(this.message, state));
+    const part = progressOf(this.message, state);
+    const places = state.reducedMotion ? STILL_PLACES : SHIFTS.map((shift) => part + shift);
+    const { x, y } = (taken && freePlace(curve, places, taken)) ?? along(curve, part);
     taken?.push({ x, y });
     if (!this.element) {
       this.element = this.#make();
@@ -335,17 +345,19 @@ class Dot {
     if (reply && !ok) states.push('refused');
     if (isWaiting(this.message, state)) states.push('waiting');
     if (this.lost) states.push('lost');
+    if (this.recedes) states.push('receded');
     if (chosen) states.push('chosen');
     setAttribute(this.element, 'class', `dot ${hue(shard)} ${states.join(' ')}`);
     setAttribute(this.element, 'aria-pressed', String(chosen));
   }
 }
 
-/** @type {(curve: Curve, taken: Point[]) => Point | undefined} */
-const freePlace = (curve, taken) =>
-  STILL_PLACES.map((part) => along(curve, part)).find(({ x, y }) =>
-    taken.every((it) => Math.hypot(it.x - x, it.y - y) >= DOT_GAP),
-  );
+/** @type {(curve: Curve, parts: number[], taken: Point[]) => Point | undefined} */
+const freePlace = (curve, parts, taken) =>
+  parts
+    .filter((part) => part >= 0 && part <= 1)
+    .map((part) => along(curve, part))
+    .find(({ x, y }) => taken.every((it) => Math.hypot(it.x - x, it.y - y) >= DOT_GAP));
 
 /** @param {Message} message */
 function describeMessage({ kind, reply, ok, from, to, summary }) {

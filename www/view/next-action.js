@@ -246,7 +246,10 @@ function nextFault(state, { nodes, shards, incidents, phase }) {
     return { label: 'Break something', about, busy: false, command: { type: 'crash', node } };
   };
   const [first, moved] = shards;
-  const ofLeader = crash(first?.leader ?? nodes[0]?.id ?? 1, 'a leader');
+  const ofLeader = crash(
+    first?.leader ?? nodes[0]?.id ?? 1,
+    first?.leader ? 'a leader' : 'a voter',
+  );
   const faults = incidents.filter(({ atNs }) => atNs >= (phaseEndNs[4] ?? 0));
   if (faults.length === 0) return ofLeader;
   const { name = '', voters = [] } = (commentary && phase.completed === 4 && moved) || {};

@@ -2,6 +2,8 @@
 
 import { byId } from '../dom.js';
 import { html, nothing, render } from '../vendor/lit-html.js';
+import { drawDeviation } from './deviations.js';
+import { headlineOf } from './headline.js';
 
 /** @import { State } from '../types.d.ts' */
 
@@ -9,7 +11,7 @@ import { html, nothing, render } from '../vendor/lit-html.js';
 const QUESTIONS = [
   [
     'What starts an election, and why are the timeouts random?',
-    'A follower that hears no heartbeat cannot tell a dead leader from a broken link. After a timeout it holds a pre-vote, and then an election. Random timeouts make one follower first. If the votes are split anyway, the candidates time out again and try a new term.',
+    'A follower that hears no heartbeat cannot tell a dead leader from a broken link. After a timeout it starts an election. Here, it first waits for its leader’s lease and holds a pre-vote, which are additions to Raft. Random timeouts make one follower first. If the votes are split anyway, the candidates time out again and try a new term.',
     'why-random',
   ],
   [
@@ -19,7 +21,7 @@ const QUESTIONS = [
   ],
   [
     'Can there be two leaders?',
-    'Not in one term, because each node votes once. An old leader may not know of its successor yet, but has no majority. If a partition leaves no side with a majority, neither side can write.',
+    'Not in one term, because each node votes once. (OpenRaft can allow that, but ShardScope follows the Raft paper.) An old leader may not know of its successor yet, but has no majority. If a partition leaves no side with a majority, neither side can write.',
     'why-vote',
   ],
   [
@@ -39,7 +41,7 @@ const QUESTIONS = [
   ],
   [
     'What happens to entries that were not committed?',
-    'If the next leader has them, they are committed later. Otherwise its log overwrites them. A committed entry is never overwritten.',
+    'They are committed once a leader that has them commits an entry of its own term. Until then, a later leader that lacks them can overwrite them, even if a majority has them. A committed entry is never overwritten.',
     'why-old-term',
   ],
   [
@@ -125,16 +127,18 @@ const QUESTIONS = [
 ];
 
 /**
- * The questions of the run's lesson, each with its answer folded away.
+ * The headline's link to the table of differences, and the questions of the run's lesson with their answers folded away.
  * @param {State} state
  */
-export function drawQuestions({ view, commentary }) {
+export function drawQuestions(state) {
+  const { view, commentary } = state;
   const name = commentary?.lesson?.name ?? view?.scenario?.name;
   const own = QUESTIONS.filter(([, , lesson]) => lesson === name);
   const items = own.map(
     ([question, answer]) => html`<details><summary>${question}</summary><p>${answer}</p></details>`,
   );
-  return items.length > 0 ? html`<div class="questions">${items}</div>` : nothing;
+  const questions = items.length > 0 ? html`<div class="questions">${items}</div>` : nothing;
+  return [drawDeviation(headlineOf(state)), questions];
 }
 
 /** Shows them below the details of the headline. */

@@ -27,7 +27,7 @@ import { Targets } from './targets.js';
 import { drawWalls } from './walls.js';
 
 /** @import { Store } from '../state.js' */
-/** @import { Focus, LogRows, Replica, State, View } from '../types.d.ts' */
+/** @import { Focus, LogRows, Paper, PaperCall, Replica, State, View } from '../types.d.ts' */
 
 const HUES = 8;
 /** How far the handle of the cut reaches below the keys. */
@@ -37,6 +37,8 @@ const [LECTURE_WIDTH, LECTURE_HEIGHT] = [732, 250];
 /** A lesson has few things to show, so its scene grows beyond this size. */
 const [LESSON_WIDTH, LESSON_HEIGHT] = [880, 520];
 const SHRINK_MIN = 0.8;
+/** The least number of rows that a single shard has for its log, so that the first entries move nothing. */
+const PAPER_ENTRIES = 4;
 /** With more shards, there is no room to open the log of one. */
 const SHARDS_WITH_LOG_MAX = 3;
 /** The highest speed (virtual seconds per real second) at which elements are animated. */
@@ -76,6 +78,12 @@ export class Scene {
     this.cards = new Cards(cards, layer('links'), layer('heads'));
     this.walls = layer('walls');
     this.log = new OpenLog(log, layer('bands'));
+    /** view/paper.js draws into this. */
+    this.paperLayer = layer('paper');
+    /** @type {Paper | null} */
+    this.paper = null;
+    /** The call that is open. @type {PaperCall | null} */
+    this.call = null;
     this.queues = new Queues(layer('lines'));
     this.notes = layer('notes');
     /** controls/handles.js draws these. */
@@ -142,6 +150,10 @@ export class Scene {
     this.headlineId = headlineId;
     const focus = focusOf(state);
     const log = logOf(focus, state, view);
+    this.paper = (log && focus?.paper) ?? null;
+    this.call = callOf(this.paper, state);
+    this.root.classList.toggle('paper', this.paper !== null);
+    this.root.classList.toggle('calling', this.call !== null);
     const geometry = this.#fit(view, state, focus, log);
     const still = !state.playing && !state.isServing;
     this.root.classList.toggle('paused', still);
@@ -195,14 +207,18 @@ export class Scene {
       this.log.update(log, focus?.quorums ?? [], view, geometry);
       this.queues.update(view, geometry, state, focus, animates);
       renderSvg(
-        drawClientBox(state.commentary?.client ?? null, geometry, selection.kind === 'client'),
+        drawClientBox(
+          this.call || isBare(state) ? null : (state.commentary?.client ?? null),
+          geometry,
+          selection.kind === 'client',
+        ),
         this.client,
       );
       renderSvg(drawNotes(view, geometry, state), this.notes);
     }
-    this.messages.update(state, view, geometry, isRowVisible);
+    this.messages.update(state, view, geometry, isRowVisible, this.call?.messages);
     this.snapshots.update(state, view, geometry);
-    drawLabels(focus, state, view, geometry, this.parcels);
+    drawLabels(focus, state, view, geometry, this.parcels, this.call?.messages);
   }
 
   /**
@@ -216,7 +232,7 @@ export class Scene {
     const details = state.sceneDetails;
     const hasClient = Boolean(state.commentary?.client) && !state.isDetailed;
     const { width, height } = this.size;
-    const keyed = hasKeys();
+    const keyed = hasKeys() && !(this.paper && (isBare(state) || !details?.showsValues));
     const { sides = [], sites = [] } = details ?? {};
     const siteOf = (/** @type {number} */ id) =>
       sites.find(({ nodes }) => nodes.includes(id))?.number ?? 0;
@@ -235,7 +251,13 @@ export class Scene {
       hasSleeping: view.sleepingRanges.length > 0,
       values: details?.showsValues ? view.keySpace.last - view.keySpace.first + 1 : 0,
       logShard: log?.shard ?? 0,
-      entries: hasClient || !keyed ? 5 : 4,
+      isPaper: this.paper !== null,
+      hasVariables: this.paper !== null,
+      entries: this.paper
+        ? Math.max(PAPER_ENTRIES, log?.indexes.length ?? 0)
+        : hasClient || !keyed
+          ? 5
+          : 4,
       hasLabels: focus !== null && log !== null,
       clients: hasClient ? 0 : view.clients.length,
       hasClient,
@@ -251,10 +273,20 @@ export class Scene {
     const resized = this.geometry?.size.width !== width || this.geometry?.size.height !== height;
     this.root.classList.toggle('no-ease', resized);
     this.shape = shape;
-    const least = new Geometry(size);
-    // A scene that is slightly too tall shrinks, instead of scrolling.
-    const shrink =
-      height / least.height >= SHRINK_MIN && !least.pinsNodes ? height / least.height : 1;
+    // A scene that is slightly too large shrinks, instead of scrolling.
+    const leastShrink = size.isPaper ? SHRINK_MIN / this.growth : SHRINK_MIN;
+    let least = new Geometry(size);
+    // The variables give way to everything else.
+    if (size.hasVariables && height / least.height < leastShrink) {
+      size.hasVariables = false;
+      least = new Geometry(size);
+    }
+    const allowed = (/** @type {number} */ ratio) =>
+      ratio >= leastShrink && !least.pinsNodes ? ratio : 1;
+    const shrink = Math.min(
+      allowed(height / least.height),
+      size.isPaper ? allowed(width / least.width) : 1,
+    );
     this.zoom = this.growth * shrink;
     this.geometry = new Geometry({
       ...size,
@@ -413,8 +445,34 @@ export class Scene {
  * Whether the scene shows every value and request. It then needs no bar of keys.
  * @param {State} state
  */
-function isLesson({ commentary, sceneDetails, isDetailed }) {
-  return Boolean(commentary?.client && sceneDetails?.showsValues) && !isDetailed;
+function isLesson(state) {
+  const { commentary, sceneDetails, isDetailed } = state;
+  const isSmall = sceneDetails?.showsValues || focusOf(state)?.paper;
+  return Boolean(commentary?.client && isSmall) && !isDetailed;
+}
+
+/**
+ * Whether the run is about its logs alone, so that keys and client fold away.
+ * @param {State} state
+ */
+function isBare(state) {
+  const { client, followsLesson, lesson } = state.commentary ?? {};
+  return (
+    Boolean(focusOf(state)?.paper) && client?.requests.length === 0 && !(followsLesson && lesson)
+  );
+}
+
+/**
+ * The call of the selected message, or else that of the headline.
+ * @param {Paper | null} paper
+ * @param {State} state
+ */
+function callOf(paper, { view, selection: { kind, id } }) {
+  const find = (/** @type {number | null} */ message) =>
+    paper?.calls.find(({ messages }) => message !== null && messages.includes(message)) ?? null;
+  if (kind !== 'message') return find(paper?.call ?? null);
+  // The paper lacks some messages, such as those of a client.
+  return find(id) ?? (view?.messages.some((it) => it.id === id) ? null : find(paper?.call ?? null));
 }
 
 /**

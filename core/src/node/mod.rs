@@ -163,6 +163,7 @@ impl Node {
                 notify,
                 is_stopping: Cell::new(false),
                 holds_timers: Cell::new(false),
+                keeps_leaders: Cell::new(false),
             };
             NodeState {
                 context: Rc::new(context),

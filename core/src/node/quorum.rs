@@ -24,7 +24,7 @@ impl Node {
             // deposes only the leaders that had no quorum before the pause.
             let elapsed = context.runtime.now().since(before);
             let pause = if elapsed > interval * 2 { elapsed } else { Duration::ZERO };
-            if self.holds_timers() {
+            if self.holds_timers() || context.keeps_leaders.get() {
                 self.cancel_overdue_merges();
                 continue;
             }
@@ -42,6 +42,12 @@ impl Node {
     pub fn hold_timers(&self, hold: bool) {
         self.0.context.holds_timers.set(hold);
         self.replicas().iter().filter_map(Replica::raft).for_each(|raft| raft.hold_timer(hold));
+    }
+
+    /// From now on, no leader steps down or hands over by itself, as in the Raft paper.
+    #[doc(hidden)]
+    pub fn keep_leaders(&self) {
+        self.0.context.keeps_leaders.set(true);
     }
 
     /// Whether the election timers are held.

@@ -393,11 +393,11 @@ impl Node {
         }
     }
 
-    /// Makes the replica of `shard` campaign now, in the next term and without a pre-vote.
+    /// Makes the replica of `shard` campaign now, in the next term. With `pre_vote`, it first asks whether it could win.
     #[doc(hidden)]
-    pub fn elect(&self, shard: ShardId) -> Result<(), FaultError> {
+    pub fn elect(&self, shard: ShardId, pre_vote: bool) -> Result<(), FaultError> {
         let replica = self.replica(shard).ok_or(FaultError::NoReplica)?;
-        replica.force_election()?;
+        replica.force_election(pre_vote)?;
         self.wake(&replica, WakeReason::ForcedElection);
         Ok(())
     }

@@ -7,7 +7,7 @@ use std::time::Duration;
 use openraft::raft::VoteRequest;
 use openraft::type_config::TypeConfigExt;
 
-use super::bootstrap::{INITIAL_TERM, membership};
+use super::bootstrap::membership;
 use super::entry::{Proposal, Write};
 use super::error::ReadError;
 use super::handle::RaftHandle;
@@ -23,10 +23,10 @@ const SEARCHED_ENTRIES: usize = 256;
 impl LogStore {
     /// A vote for this replica in the term before. No term precedes a shard's first one.
     pub(super) fn lower_term(&self, vote: Vote) -> Vote {
-        match vote.leader_id.term {
-            ..=INITIAL_TERM => vote,
-            term => Vote::new(term - 1, self.replica),
-        }
+        let term = vote.leader_id.term;
+        let is_first = self.last().is_none()
+            && self.last_log_id().is_some_and(|start| start.leader_id.term == term);
+        if is_first { vote } else { Vote::new(term - 1, self.replica) }
     }
 
     /// Replaces a joint configuration with its newer half.
@@ -50,8 +50,9 @@ impl RaftHandle {
     pub(crate) async fn counts_old_entry(&self, write: &Write, timeout: Duration) -> bool {
         let status = self.status();
         let index_if_old = |entry: &Entry| {
-            let is_it =
-                matches!(&entry.payload, EntryPayload::Normal(Proposal::Write(it)) if it == write);
+            let EntryPayload::Normal(Proposal::Write(it)) = &entry.payload else { return None };
+            // A given entry has no client.
+            let is_it = (it.key, it.change) == (write.key, write.change);
             (is_it && entry.log_id.leader_id.term < status.term).then_some(entry.log_id.index)
         };
         let mut found = self.log().tail(SEARCHED_ENTRIES, index_if_old).into_iter().flatten();

@@ -1,30 +1,33 @@
 //! The first rows of a replica: those of a new cluster, and those that a split writes for the new shard.
 //!
 //! Every replica of a new shard starts with the same rows: a log that is purged up to the initial log
-//! id, a vote of the initial term that nobody has won, and a snapshot at that log id with range,
+//! id, a vote of that term that nobody has won, and a snapshot at that log id with range,
 //! membership and data. So no `initialize()` is needed: one replica campaigns, and a learner that is
-//! added later gets a snapshot. The constants are TiKV's `RAFT_INIT_LOG_TERM` and `RAFT_INIT_LOG_INDEX`
-//! (`components/raftstore/src/store/peer_storage.rs`).
+//! added later gets a snapshot.
+//!
+//! An empty cluster starts at term 0 and index 0, so it counts both from 1, as the Raft paper does. A shard that can have
+//! data from the start begins at TiKV's `RAFT_INIT_LOG_TERM` and `RAFT_INIT_LOG_INDEX`
+//! (`components/raftstore/src/store/peer_storage.rs`). That keeps its log ahead of a replica that has no data yet.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use super::entry::Split;
 use super::rows::{
-    catalog, is_damaged, is_initialized, may_be_elsewhere, min_replica_id, put_min_replica_id,
+    NODE, catalog, is_damaged, is_initialized, may_be_elsewhere, min_replica_id, put_min_replica_id,
 };
 use super::state::{ShardState, Value};
 use super::types::{
-    Membership, NodeBatch, NodeDisk, Part, Record, RecordState, ReplicaNode, ReplicaRows, Row,
-    SnapshotMeta, StoredMembership, StoredSnapshot, Vote, log_id,
+    LogId, Membership, NodeBatch, NodeDisk, Part, Record, RecordState, ReplicaNode, ReplicaRows,
+    Row, SnapshotMeta, StoredMembership, StoredSnapshot, Vote, log_id,
 };
 use crate::id::{NodeId, ReplicaAddress, ReplicaId, ShardId};
 use crate::key::{Descriptor, Epoch, Key, KeyRange, Member};
 
-/// Term of a new shard's initial log id and vote.
+/// Term of the initial log id and vote of a shard that starts with data.
 #[doc(hidden)]
 pub const INITIAL_TERM: u64 = 5;
-/// Index of a new shard's initial log id.
+/// Index of that log id.
 #[doc(hidden)]
 pub const INITIAL_INDEX: u64 = 5;
 
@@ -73,28 +76,36 @@ pub fn first_rows<'a>(
     put_min_replica_id(&mut batch, ReplicaId(1));
     for descriptor in shards {
         let state = ShardState::empty(descriptor.shard, descriptor.range, descriptor.epoch);
-        put_first_shard(&mut batch, node, descriptor, state, elected);
+        let Some(here) = descriptor.member_on(node) else { continue };
+        let (start, vote) = match first_leader(descriptor).filter(|_| elected) {
+            // The leader's empty entry is committed.
+            Some(leader) => (log_id(1, 1), Vote::new_committed(1, leader.replica)),
+            None => (log_id(0, 0), no_vote(0)),
+        };
+        put_rows_at(start, &mut batch, here.replica, state, membership_of(descriptor), vote);
     }
     batch
 }
 
-/// Adds the rows of one shard of a new cluster, if `node` is a member.
+/// What a replica stores if it knows a term, but has not voted in it. OpenRaft's votes always name a candidate.
 #[doc(hidden)]
-pub fn put_first_shard(
-    batch: &mut NodeBatch,
-    node: NodeId,
-    shard: &Descriptor,
-    state: ShardState,
-    elected: bool,
-) {
+#[must_use]
+pub fn no_vote(term: u64) -> Vote {
+    Vote::new(term, NODE)
+}
+
+/// Adds the rows of one shard of a new cluster, with its data, if `node` is a member.
+#[doc(hidden)]
+pub fn put_first_shard(batch: &mut NodeBatch, node: NodeId, shard: &Descriptor, state: ShardState) {
     let Some(here) = shard.member_on(node) else { return };
+    let vote = first_vote(here.replica, None);
+    put_first_rows(batch, here.replica, state, membership_of(shard), vote);
+}
+
+fn membership_of(shard: &Descriptor) -> Membership {
     let voters = shard.members.iter().map(|m| m.replica).collect();
     let nodes = shard.members.iter().map(|m| (m.replica, ReplicaNode { node: m.node })).collect();
-    let vote = match first_leader(shard).filter(|_| elected) {
-        Some(leader) => Vote::new_committed(INITIAL_TERM, leader.replica),
-        None => first_vote(here.replica, None),
-    };
-    put_first_rows(batch, here.replica, state, membership(vec![voters], nodes), vote);
+    membership(vec![voters], nodes)
 }
 
 /// Adds pairs to a shard of a new cluster.
@@ -114,7 +125,18 @@ pub fn put_first_rows(
     membership: Membership,
     vote: Vote,
 ) {
-    let initial = Some(log_id(INITIAL_TERM, INITIAL_INDEX));
+    put_rows_at(log_id(INITIAL_TERM, INITIAL_INDEX), batch, replica, state, membership, vote);
+}
+
+fn put_rows_at(
+    start: LogId,
+    batch: &mut NodeBatch,
+    replica: ReplicaId,
+    state: ShardState,
+    membership: Membership,
+    vote: Vote,
+) {
+    let initial = Some(start);
     let shard = state.shard;
     let last_membership = StoredMembership::new(initial, membership);
     let meta = SnapshotMeta { last_log_id: initial, last_membership };

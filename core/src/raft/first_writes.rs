@@ -11,7 +11,7 @@ use futures::{Stream, StreamExt, stream};
 use openraft::raft::AppendEntriesRequest;
 use openraft::type_config::TypeConfigExt;
 
-use super::bootstrap::INITIAL_INDEX;
+use super::bootstrap::{INITIAL_INDEX, INITIAL_TERM};
 use super::message::C;
 
 /// The writes wait on the same node, so they reach the log well within this time.
@@ -23,8 +23,9 @@ pub(super) fn merge_first_commit(
 ) -> impl Stream<Item = AppendEntriesRequest<C>> + Unpin + 'static {
     let merged = stream::unfold(appends.fuse(), async |mut appends| {
         let mut append = appends.next().await?;
-        let follows_first_entry =
-            append.prev_log_id.is_some_and(|it| it.index == INITIAL_INDEX + 1);
+        let follows_first_entry = append.prev_log_id.is_some_and(|it| {
+            it.index == 1 || it.index == INITIAL_INDEX + 1 && it.leader_id.term > INITIAL_TERM
+        });
         if follows_first_entry
             && append.entries.is_empty()
             && let Either::Left((Some(next), _)) =

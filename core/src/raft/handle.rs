@@ -432,12 +432,12 @@ impl RaftHandle {
         self.raft.trigger().elect(pre_vote).await.map_err(|e| stopped(&e))
     }
 
-    /// Campaigns without a pre-vote, unless an earlier call is still waiting. Each election takes a flush, so on a slow
+    /// Campaigns, unless an earlier call is still waiting. Each election takes a flush, so on a slow
     /// disk they would otherwise pile up.
-    pub(crate) async fn force_election(&self) {
+    pub(crate) async fn force_election(&self, pre_vote: bool) {
         if !self.is_election_queued.replace(true) {
             // Both calls fail only if the replica has stopped. OpenRaft answers the second after the first.
-            drop(self.campaign(false).await);
+            drop(self.campaign(pre_vote).await);
             drop(self.raft.with_raft_state(|_| ()).await);
             self.is_election_queued.set(false);
         }

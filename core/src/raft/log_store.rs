@@ -17,7 +17,7 @@ use crate::id::ReplicaId;
 
 /// A replica's vote and log.
 ///
-/// For example, replica 4 has these rows. It has stored entry 8 and does not know yet whether that is committed:
+/// For example, replica 4 of a shard from a split has these rows. It has stored entry 8 and does not know yet whether that is committed:
 ///
 /// ```text
 /// Vote        term 6, for replica 4

@@ -22,8 +22,8 @@ pub enum FaultError {
 }
 
 impl Replica {
-    /// Forces the replica to campaign. One that sleeps does so when it is woken.
-    pub(crate) fn force_election(&self) -> Result<(), FaultError> {
+    /// Forces the replica to campaign. One that sleeps does so when it is woken, and cannot hold a pre-vote.
+    pub(crate) fn force_election(&self, pre_vote: bool) -> Result<(), FaultError> {
         let ReplicaAddress { node, shard, replica } = self.0.address;
         let raft = self.raft_status().ok_or(FaultError::NoReplica)?;
         let here = self.descriptor().and_then(|d| d.member_on(node));
@@ -33,9 +33,12 @@ impl Replica {
         if raft.role == crate::event::Role::Leader {
             return Err(FaultError::AlreadyLeads);
         }
+        if pre_vote && self.raft().is_none() {
+            return Err(FaultError::Asleep);
+        }
         self.0.context.trace.record(EventKind::ElectionForced { node, shard, replica });
         if let Some(raft) = self.raft() {
-            self.spawn(async move { raft.force_election().await });
+            self.spawn(async move { raft.force_election(pre_vote).await });
         }
         Ok(())
     }

@@ -71,6 +71,8 @@ pub(crate) struct NodeContext {
     pub(crate) is_stopping: Cell<bool>,
     /// Whether no replica campaigns because of a timeout. A crash does not reset it.
     pub(crate) holds_timers: Cell<bool>,
+    /// Whether a leader stays until it learns of a higher term, as in the Raft paper. A crash does not reset it.
+    pub(crate) keeps_leaders: Cell<bool>,
 }
 
 impl NodeContext {

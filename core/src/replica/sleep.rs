@@ -9,7 +9,6 @@ use super::{Replica, Stage, node_of};
 use crate::event::{EventKind, Origin, Role};
 use crate::id::{NodeId, ReplicaAddress, ReplicaId};
 use crate::key::{Descriptor, Key, Member};
-use crate::raft::bootstrap::{INITIAL_INDEX, INITIAL_TERM};
 use crate::raft::log_store::LogStore;
 use crate::raft::types::{NodeDisk, StoredMembership};
 use crate::raft::{RaftStatus, rows};
@@ -38,7 +37,7 @@ impl SleepState {
         let log = LogStore::new(disk.clone(), address.replica);
         let vote = log.vote().filter(|vote| vote.committed)?;
         let last_log = log.last_log_id().map_or(0, |id| id.index);
-        if (vote.leader_id.term, last_log) != (INITIAL_TERM, INITIAL_INDEX) {
+        if log.last().is_some() {
             return None;
         }
         let snapshot = rows::snapshot(disk, address.replica)?;
@@ -49,7 +48,7 @@ impl SleepState {
         let followers = descriptor.members.iter().filter(|m| leads && m.replica != leader);
         let raft = RaftStatus {
             role: if leads { Role::Leader } else { Role::Follower },
-            term: INITIAL_TERM,
+            term: vote.leader_id.term,
             leader: Some(leader),
             last_log,
             committed: last_log,

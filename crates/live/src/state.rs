@@ -88,7 +88,7 @@ impl ClusterState {
         Self {
             started: Instant::now(),
             trace: Trace::observed(),
-            history: ClusterHistory::new(keys),
+            history: ClusterHistory::new(keys, false),
             phases: Phases::new(PhasePlan { space: keys }),
             history_checker: HistoryChecker::default(),
             clients: None,

@@ -82,7 +82,7 @@ pub(crate) async fn create_with(
     for node in (1..=nodes).map(NodeId) {
         let mut rows = bootstrap::first_rows(node, [].iter(), false);
         for (shard, state) in shards.iter().zip(states) {
-            bootstrap::put_first_shard(&mut rows, node, shard, state.clone(), false);
+            bootstrap::put_first_shard(&mut rows, node, shard, state.clone());
         }
         write(unfinished.path(), identity, Endpoint::Node(node), rows).await?;
     }

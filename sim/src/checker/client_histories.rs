@@ -24,6 +24,7 @@ use super::client_operations::{AppliedWrite, ClientOperations, PendingOperation,
 use super::key_history::KeyHistory;
 use super::scans::Scans;
 use super::{Property, PropertyInfo, Topic, display_value};
+use crate::options::Options;
 use shardscope_core::event::{Event, EventKind, OperationOutcome};
 use shardscope_core::id::{ClientId, ShardId};
 use shardscope_core::key::Key;
@@ -47,6 +48,16 @@ pub(crate) struct ClientHistories {
 }
 
 impl ClientHistories {
+    /// Given writes have an unknown outcome. `linearizability` checks that the committed ones stay.
+    pub(super) fn new(options: &Options) -> Self {
+        let mut new = Self::default();
+        for (write, _) in options.given_writes() {
+            let operations = new.clients.entry(write.client).or_default();
+            operations.add_given(write.serial, write.key, write.change);
+        }
+        new
+    }
+
     fn invoke(&mut self, client: ClientId, serial: u64, key: Key, operation: Operation) {
         let (oldest, oldest_from) = match operation {
             Operation::Scan { end } => {

@@ -55,6 +55,11 @@ pub(super) struct AppliedWrite {
 }
 
 impl ClientOperations {
+    /// Adds a write from before the run, which may take effect.
+    pub(super) fn add_given(&mut self, serial: u64, key: Key, change: Change) {
+        self.unanswered.push_back((serial, (key, change), OperationOutcome::Unknown));
+    }
+
     /// A write of this client takes effect at `position` of the key's history.
     pub(super) fn apply(&mut self, write: AppliedWrite, position: u64) -> Result<(), String> {
         let AppliedWrite { shard, index, serial, key, change, answer } = write;

@@ -30,7 +30,6 @@ use shardscope_core::event::{Event, EventKind, Origin, Role};
 use shardscope_core::id::{ReplicaId, ShardId};
 use shardscope_core::key::Descriptor;
 use shardscope_core::probe::{Fact, RowFact, VoteFact};
-use shardscope_core::raft::bootstrap::INITIAL_TERM;
 
 /// Maximum number of elections remembered for each shard: those that are superseded before they commit
 /// anything.
@@ -181,6 +180,11 @@ impl Property for LearnersNeverLead {
         let (Fact::Written { node, rows, .. } | Fact::Durable { node, rows }) = fact else {
             return Ok(());
         };
+        // The first rows of a shard that starts asleep name its leader.
+        let is_new = |replica| {
+            rows.iter()
+                .any(|row| matches!(row, RowFact::Snapshot { .. }) && row.replica() == replica)
+        };
         for row in rows.iter() {
             let RowFact::Vote { replica, vote } = *row else { continue };
             let Some(known) = disks.written(*node, replica) else { continue };
@@ -190,7 +194,7 @@ impl Property for LearnersNeverLead {
                         self.grant(shard, replica, &vote);
                     }
                 }
-                Fact::Written { .. } if vote.is_won_by(replica) && vote.term > INITIAL_TERM => {
+                Fact::Written { .. } if vote.is_won_by(replica) && !is_new(replica) => {
                     *compared += 1;
                     self.check_election(replica, vote.term, known)?;
                 }

@@ -9,10 +9,11 @@ use std::collections::BTreeMap;
 
 use super::linearization_search::LinearizationSearch;
 use super::{Property, PropertyInfo, Topic};
+use crate::options::Options;
 use shardscope_core::event::{Event, EventKind, OperationOutcome};
 use shardscope_core::id::ClientId;
 use shardscope_core::key::Key;
-use shardscope_core::operation::Operation;
+use shardscope_core::operation::{Answer, Operation, WriteAnswer};
 
 /// The checker for `S27`.
 #[derive(Default)]
@@ -21,6 +22,26 @@ pub(crate) struct Linearizability {
     keys: BTreeMap<Key, LinearizationSearch>,
     /// The operation of the last violation.
     wrong: Option<(ClientId, u64)>,
+}
+
+impl Linearizability {
+    /// A given write that is committed has been answered. Any other one may still take effect.
+    pub(super) fn new(options: &Options) -> Self {
+        let mut new = Self::default();
+        for (write, is_committed) in options.given_writes() {
+            let (search, id) =
+                (new.keys.entry(write.key).or_default(), (write.client.0, write.serial));
+            search.begin(id, Operation::Write(write.change));
+            if is_committed {
+                search
+                    .answered(id, Answer::Written(WriteAnswer::Done))
+                    .expect("a put always succeeds");
+            } else {
+                search.abandoned(id);
+            }
+        }
+        new
+    }
 }
 
 impl Property for Linearizability {
@@ -97,7 +118,7 @@ impl LinearizabilityChecker {
 mod tests {
     use super::super::test_events::{CheckerTest, ended, invoked};
     use super::*;
-    use shardscope_core::operation::{Answer, Change, WriteAnswer};
+    use shardscope_core::operation::Change;
 
     const READ: Operation = Operation::Read;
 

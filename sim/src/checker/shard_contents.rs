@@ -47,11 +47,11 @@ struct Sum {
 }
 
 impl Model {
-    fn of(data: BTreeMap<Key, Value>) -> Self {
+    fn of(data: BTreeMap<Key, Value>, index: u64) -> Self {
         let digest = data
             .iter()
             .fold(0, |sum: u64, (key, value)| sum.wrapping_add(pair_digest(*key, *value)));
-        Self { data, digest, index: INITIAL_INDEX }
+        Self { data, digest, index }
     }
 
     fn set(&mut self, key: Key, value: Option<Value>) {
@@ -69,9 +69,9 @@ impl Model {
 }
 
 impl ShardContents {
-    fn begin(&mut self, shard: ShardId, data: BTreeMap<Key, Value>) {
-        let model = Model::of(data);
-        self.sums.first_seen(shard, INITIAL_INDEX, model.sum());
+    fn begin(&mut self, shard: ShardId, data: BTreeMap<Key, Value>, index: u64) {
+        let model = Model::of(data, index);
+        self.sums.first_seen(shard, index, model.sum());
         self.shards.insert(shard, model);
     }
 }
@@ -96,7 +96,7 @@ impl Property for ShardContents {
             EventKind::ReplicaStarted { shard, origin: Origin::Bootstrap, .. }
                 if !self.shards.contains_key(&shard) =>
             {
-                self.begin(shard, BTreeMap::new());
+                self.begin(shard, BTreeMap::new(), 0);
             }
             EventKind::WriteApplied { shard, index, key, change, answer, fresh, .. } => {
                 let model = self.shards.entry(shard).or_default();
@@ -110,9 +110,8 @@ impl Property for ShardContents {
                 let model = self.shards.entry(parent.shard).or_default();
                 if index > model.index {
                     let moved = model.data.split_off(&child.range.start);
-                    let at = model.index;
-                    *model = Model { index: at, ..Model::of(std::mem::take(&mut model.data)) };
-                    self.begin(child.shard, moved);
+                    *model = Model::of(std::mem::take(&mut model.data), model.index);
+                    self.begin(child.shard, moved, INITIAL_INDEX);
                 }
             }
             EventKind::MergeApplied { ref merged, ref absorbed, index, .. } => {
@@ -148,7 +147,8 @@ impl Property for ShardContents {
                 "{replica} holds keys from {first} to {last}, but its range is {range}"
             ));
         }
-        let Some(model) = self.sums.get(address.shard, *index) else { return Ok(()) };
+        let empty = (*index == 0).then(|| Model::default().sum());
+        let Some(model) = empty.or(self.sums.get(address.shard, *index)) else { return Ok(()) };
         *compared += 1;
         if model == (Sum { keys, digest }) {
             return Ok(());
@@ -208,7 +208,7 @@ mod tests {
         let mut checker = new_checker();
         let both = [(50, 500, 6), (150, 7, 8)];
         checker.accepts_fact(&holds((2, 1, 2), 8, (1, 200), &both));
-        checker.accepts_fact(&holds((2, 1, 2), 5, (1, 200), &[]));
+        checker.accepts_fact(&holds((2, 1, 2), 0, (1, 200), &[]));
         checker.accepts_fact(&holds((1, 1, 1), 9, (1, 100), &both[..1]));
         checker.accepts_fact(&holds((1, 2, 4), 5, (101, 200), &both[1..]));
         assert_eq!(checker.compared, 4);

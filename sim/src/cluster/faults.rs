@@ -7,7 +7,7 @@ use super::operator::POSTPONED_MAX;
 use crate::command::Command;
 use crate::error::CommandError;
 use crate::medium::Stall;
-use shardscope_core::event::{EventKind, Origin};
+use shardscope_core::event::{EventKind, Origin, Role};
 use shardscope_core::id::{NodeId, ShardId};
 use shardscope_core::node::{FaultError, Node, NodeStatus};
 use shardscope_core::traffic::Endpoint;
@@ -22,6 +22,7 @@ impl Cluster {
     pub(super) fn inject(&self, command: &Command) -> Result<(), CommandError> {
         match *command {
             Command::Elect { node, shard }
+            | Command::PreVote { node, shard }
             | Command::HoldApply { node, shard }
             | Command::ReleaseApply { node, shard }
                 if self.can_postpone(node, shard) =>
@@ -33,7 +34,8 @@ impl Cluster {
             Command::Restart { node } => self.restart(node),
             Command::Pause { node } => self.running_node(node).map(Node::pause),
             Command::Resume { node } => self.resume(node),
-            Command::Elect { shard, node } => self.elect(shard, node),
+            Command::Elect { shard, node } => self.elect(shard, node, false),
+            Command::PreVote { shard, node } => self.elect(shard, node, true),
             Command::HoldTimers => self.hold_timers(true),
             Command::ReleaseTimers => self.hold_timers(false),
             Command::HoldApply { node, shard } => self.hold_apply(node, shard, true),
@@ -154,9 +156,19 @@ impl Cluster {
         if self.placement.is_absorbed(shard) { self.shard(shard).map(drop) } else { Ok(()) }
     }
 
-    fn elect(&self, shard: ShardId, node: NodeId) -> Result<(), CommandError> {
+    fn elect(&self, shard: ShardId, node: NodeId, pre_vote: bool) -> Result<(), CommandError> {
         self.check_not_absorbed(shard)?;
-        self.running_node(node)?.elect(shard).map_err(|why| refusal(why, shard, node))
+        let lease = Duration::from_millis(self.options.election_timeout_ms.1);
+        let hears_leader = self.running_replica(node, shard).is_some_and(|it| {
+            it.raft.is_some_and(|it| it.role == Role::Follower && it.leader.is_some())
+                && it.since_leader_message.is_some_and(|silence| silence < lease)
+        });
+        if pre_vote && hears_leader {
+            return not_now(format!(
+                "{node} has heard from its leader within the lease, so OpenRaft holds no pre-vote: cut it off first"
+            ));
+        }
+        self.running_node(node)?.elect(shard, pre_vote).map_err(|why| refusal(why, shard, node))
     }
 
     pub(crate) fn holds_timers(&self) -> bool {

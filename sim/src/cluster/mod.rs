@@ -7,13 +7,14 @@
 mod command_results;
 mod connections;
 mod faults;
+mod given_rows;
 mod misplaced;
 mod operator;
 mod wrong_disks;
 
 pub use command_results::CommandResult;
 
-use std::cell::RefCell;
+use std::cell::{Cell, RefCell};
 use std::rc::Rc;
 use std::time::Duration;
 
@@ -55,6 +56,8 @@ pub(crate) struct Cluster {
     /// The media of the nodes' disks, in the same order.
     media: Vec<SimulatedMedium>,
     pub(crate) clients: Vec<Client>,
+    /// The client that gets the requests of commands.
+    pub(crate) chosen_client: Cell<ClientId>,
     pub(crate) placement: Placement,
     disks: wrong_disks::Disks,
     connections: Rc<Connections>,
@@ -95,6 +98,9 @@ impl Cluster {
                     first.iter().any(|l| l.descriptor.shard == shard && l.leader == Some(node.id()))
                 };
                 node.set_node_count(options.nodes);
+                if options.paper_rules {
+                    node.keep_leaders();
+                }
                 node.start(Origin::Bootstrap, leads);
             }
             let client = |c| {
@@ -119,6 +125,7 @@ impl Cluster {
                 nodes,
                 media,
                 clients,
+                chosen_client: Cell::new(ClientId(1)),
                 placement,
                 disks: wrong_disks::Disks::new(disk),
                 connections,
@@ -150,6 +157,7 @@ impl Cluster {
                 request(OperatorRequest::Move(shard, layout))
             }
             Command::Scan { start, end } => self.scan(start, end),
+            Command::Client { number } => self.choose_client(ClientId(number)),
             Command::Load { on } => {
                 self.set_load(on);
                 Ok(())
@@ -201,12 +209,23 @@ impl Cluster {
         self.submit_operation(start, Operation::Scan { end })
     }
 
+    fn choose_client(&self, client: ClientId) -> Result<(), CommandError> {
+        if !(1..=self.options.clients.into()).contains(&client.0) {
+            let (number, count) = (client.0, self.options.clients);
+            let text =
+                format!("there is no client {number}: raise the option clients, which is {count}");
+            return Err(CommandError::NotNow(text));
+        }
+        self.chosen_client.set(client);
+        Ok(())
+    }
+
     fn submit_operation(&self, key: Key, operation: Operation) -> Result<(), CommandError> {
         let space = self.options.key_space();
         if !space.contains(key) {
             return Err(CommandError::KeyOutside(key, space));
         }
-        let Some(client) = self.clients.first() else {
+        let Some(client) = self.clients.get(self.chosen_client.get().position()) else {
             return Err(CommandError::NotNow("this run has no client".into()));
         };
         if client.enqueue([ClientTask::exactly(key, operation)]) {
@@ -339,7 +358,9 @@ fn prepare_machine(
         disk.set_observer(Rc::new(RowFacts::new(id, probe.clone())));
     }
     let shards = shards.iter().map(|it| &it.descriptor);
-    disk.format(bootstrap::first_rows(id, shards, options.sleep_after().is_some()));
+    let mut rows = bootstrap::first_rows(id, shards, options.starts_asleep());
+    given_rows::put(&mut rows, id, options);
+    disk.format(rows);
     (disk, medium)
 }
 
@@ -391,7 +412,9 @@ fn first_shards(options: &Options) -> Vec<ShardLocation> {
     let space = options.key_space();
     let shards = bootstrap::first_shards(options.initial_shards, options.voters, space);
     let located = |descriptor| {
-        let leader = bootstrap::first_leader(&descriptor).map(|m| m.node);
+        let leader = bootstrap::first_leader(&descriptor)
+            .map(|m| m.node)
+            .filter(|_| options.given.is_empty());
         ShardLocation { descriptor, leader }
     };
     shards.into_iter().map(located).collect()

@@ -5,7 +5,8 @@ use serde::Serialize;
 use super::topic::Topic;
 use super::wording::Sentence;
 use super::{
-    LessonView, Narrator, Outline, Part, PredictionView, Reading, SplitEntry, SwitchView, ToldStep,
+    Deviation, LessonView, Narrator, Outline, Part, PredictionView, Reading, SplitEntry,
+    SwitchView, ToldStep,
 };
 use crate::cluster::Cluster;
 use crate::stage::{ClientHistory, Focus, Subject};
@@ -123,6 +124,8 @@ pub struct StepCaption {
     pub focus: Option<Focus>,
     /// The name and the question of the lesson that explains it.
     pub why: Option<(&'static str, &'static str)>,
+    /// Where it would be false of the Raft paper or of TiKV.
+    pub deviation: Option<Deviation>,
 }
 
 /// A caption, and its step if the narrator has told it.
@@ -173,13 +176,12 @@ impl Narrator {
         let requests = self.requests.history();
         let lesson = self.lesson_past.as_ref().filter(|_| requests.is_some());
         let focus = |line: &Line| {
-            let entries = line.told.as_ref().map_or(&[][..], |told| &told.sentence.entries);
-            let subject = line
-                .told
-                .as_ref()
-                .map_or_else(|| subject_of(&line.caption, view), ToldStep::subject);
+            let told = line.told.as_ref();
+            let entries = told.map_or(&[][..], |told| &told.sentence.entries);
+            let call = told.and_then(|told| told.call.as_ref());
+            let subject = told.map_or_else(|| subject_of(&line.caption, view), ToldStep::subject);
             (line.caption.shown_ns == headline_ns)
-                .then(|| subject.focus(entries, lesson, cluster, view))?
+                .then(|| subject.focus(entries, call, lesson, cluster, view))?
         };
         let prediction = self.outline.as_ref().and_then(Outline::prediction);
         let awaits_reader = |line: &Line| match &prediction {
@@ -220,7 +222,7 @@ impl Goal {
 
 impl Line {
     pub(super) fn of_sentence(id: String, sentence: Sentence, part: Part, at: Time) -> Self {
-        Self::of_step(ToldStep { id, part, at, holds_at: Some(at), sentence })
+        Self::of_step(ToldStep { id, part, at, holds_at: Some(at), call: None, sentence })
     }
 
     fn of_step(told: ToldStep) -> Self {
@@ -240,6 +242,7 @@ impl Line {
             awaits_reader: false,
             focus,
             why: None,
+            deviation: sentence.and_then(|it| it.deviation),
             caption: self.caption,
         }
     }

@@ -7,6 +7,7 @@
 
 mod change;
 mod commentary;
+mod deviation;
 mod divergence;
 mod drain;
 mod dropped;
@@ -35,10 +36,11 @@ use crate::cluster::Cluster;
 use crate::command::Command;
 use crate::observer::ClusterHistory;
 use crate::phase::PhasePlan;
-use crate::stage::{Exchange, LessonPast, Subject, Which};
+use crate::stage::{Call, Exchange, LessonPast, Subject, Which};
 use crate::view::{CaptionView, View};
 pub use commentary::{ChallengeView, Commentary};
 pub(crate) use commentary::{Context, Goal, PhaseState};
+pub(crate) use deviation::Deviation;
 pub use headline::Reading;
 pub use lesson_view::LessonView;
 pub(crate) use lesson_view::{RuleView, SwitchView};
@@ -80,7 +82,7 @@ pub(crate) struct Narrator {
     drain: drain::Drain,
     requests: requests::Requests,
     dropped: dropped::DroppedMessages,
-    /// `None` if the run is no lesson, has all rules, and has never had its timers held.
+    /// `None` if the run is no lesson, has all rules and no given logs, and has never had its timers held.
     lesson_past: Option<LessonPast>,
     /// The number of the last event at the last update.
     seen: u64,
@@ -100,6 +102,8 @@ struct ToldStep {
     at: Time,
     /// When its picture is clearest; `None` until that is known.
     holds_at: Option<Time>,
+    /// The call at whose event it was told.
+    call: Option<Call>,
     sentence: Sentence,
 }
 
@@ -178,7 +182,7 @@ impl Narrator {
             self.requests.expect_answer(self.last_repair);
         }
         let step = self.changes.note_command(command, cluster);
-        let step = step.or_else(|| self.requests.note_command(command, cluster.runtime.now()));
+        let step = step.or_else(|| self.requests.note_command(command, cluster));
         let step = step.or_else(|| self.dropped.note_command(cluster.runtime.now()));
         let step = step.or_else(|| self.outline.as_mut()?.note_command(command, cluster));
         if *command == Command::HoldTimers {
@@ -201,6 +205,9 @@ impl Narrator {
     pub(crate) fn note(&mut self, event: &Event, cluster: &Cluster) {
         if let Some(past) = &mut self.lesson_past {
             past.note(&event.kind, cluster);
+            if !self.requests.has_load() {
+                past.calls.note(&event.kind, cluster);
+            }
         }
         let will_delete = |node| relocation::will_delete(node, PhasePlan::CHILD, cluster);
         if cluster.options.supports_phases()
@@ -214,7 +221,11 @@ impl Narrator {
         let step = self.elections.note(&event.kind, cluster, self.lesson_past.as_ref());
         self.offer(step, cluster);
         let step = match self.shows_every_entry() {
-            true => self.takeovers.note(&event.kind, cluster),
+            true => self.takeovers.note(
+                &event.kind,
+                self.current_call().and_then(Call::mismatch),
+                cluster,
+            ),
             false => self.divergences.note(&event.kind, cluster),
         };
         self.offer(step, cluster);
@@ -237,6 +248,7 @@ impl Narrator {
 
     /// Looks for the steps that no single event marks, such as the end of a move.
     pub(crate) fn update(&mut self, cluster: &Cluster, history: &ClusterHistory) {
+        self.update_calls(cluster);
         // The page can stop only at an event.
         if std::mem::replace(&mut self.seen, cluster.trace.seq()) == self.seen {
             return;
@@ -266,6 +278,23 @@ impl Narrator {
         {
             self.last_told_event = self.seen;
         }
+    }
+
+    fn update_calls(&mut self, cluster: &Cluster) {
+        let Some(past) = self.lesson_past.as_mut().filter(|_| !self.requests.has_load()) else {
+            return;
+        };
+        past.calls.look_at_receivers(cluster);
+        // Later calls displace that of the headline.
+        if let Some(own) = self.told.last_mut().and_then(|it| it.call.as_mut())
+            && let Some(newer) = past.calls.find(own.id)
+        {
+            own.clone_from(newer);
+        }
+    }
+
+    fn current_call(&self) -> Option<&Call> {
+        self.lesson_past.as_ref()?.calls.current()
     }
 
     /// Tells the answer of a scenario.
@@ -358,7 +387,12 @@ impl Narrator {
             (Words::Reworded(text, details), Cue::Step(step)) => {
                 let step = wording::of(step);
                 let own = wording::own(text, details, step.nodes.iter().next());
-                Sentence { subject: step.subject, entries: step.entries, ..own }
+                Sentence {
+                    subject: step.subject,
+                    entries: step.entries,
+                    deviation: step.deviation,
+                    ..own
+                }
             }
             (Words::OfStep | Words::Reworded(..), _) => unreachable!("a test tells each stop"),
             (Words::Continued(text, details), _) => {
@@ -404,7 +438,8 @@ impl Narrator {
             self.told.remove(oldest);
         }
         let id = id.map_or_else(|| format!("{}-{}", sentence.topic.name(), self.count), Into::into);
-        let mut told = ToldStep { id, part, at: cluster.runtime.now(), holds_at: None, sentence };
+        let (at, call) = (cluster.runtime.now(), self.current_call().cloned());
+        let mut told = ToldStep { id, part, at, holds_at: None, call, sentence };
         told.find_subject(cluster);
         self.told.push(told);
     }

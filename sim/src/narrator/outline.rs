@@ -185,10 +185,11 @@ impl Outline {
                 ..
             } if operation.is_write() => {
                 let outcome = Some(outcome);
-                Background::Written(
-                    client,
-                    Exchange { outcome, answer, ..Exchange::new(key, operation) },
-                )
+                Background::Written(Exchange {
+                    outcome,
+                    answer,
+                    ..Exchange::new(client, key, operation)
+                })
             }
             EventKind::RouteRepaired { client, from, to, .. } if from < to => {
                 Background::Rerouted(Reroute { client, version: from })

@@ -3,7 +3,7 @@
 use super::nodes::Nodes;
 use crate::cluster::Cluster;
 use crate::command::Command;
-use crate::stage::{Exchange, NoVote};
+use crate::stage::{Exchange, Mismatch, NoVote};
 use shardscope_core::event::{MergeFailure, PlacementStep, Refusal, Role};
 use shardscope_core::id::{ClientId, NodeId, ShardId};
 use shardscope_core::key::{Key, KeyRange};
@@ -39,7 +39,7 @@ pub(crate) enum Step {
     Setback(ShardId, Setback),
     /// A command has asked for a split, and placement has not named the new shard yet.
     SplitRequested(ShardId, Key),
-    /// A request of the first client.
+    /// A request that a command has given to a client.
     Request(Exchange, RequestStep),
     /// A command has dropped this message.
     Drop(Flight, DropStep),
@@ -94,7 +94,7 @@ pub(crate) enum Background {
     },
     Healed,
     ClocksAhead(Nodes),
-    Written(ClientId, Exchange),
+    Written(Exchange),
     Rerouted(Reroute),
     Compacted(ShardId, NodeId),
     Hot(ShardId),
@@ -236,6 +236,7 @@ pub(crate) enum TakeoverStep {
     },
     /// The leader has applied its empty entry, which has this index.
     FirstCommit(NodeId, u64),
+    Mismatch(Mismatch),
     /// A follower has lost this entry. The flag says whether a majority had it.
     Overwritten(NodeId, Entry, bool),
 }

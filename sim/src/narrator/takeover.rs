@@ -7,7 +7,7 @@ use litemap::LiteMap;
 use super::step::{Step, TakeoverStep};
 use super::write_path::flushed_voters;
 use crate::cluster::Cluster;
-use crate::stage::log_of;
+use crate::stage::{Mismatch, log_of};
 use shardscope_core::event::{EntryKind, EventKind, Role};
 use shardscope_core::id::{NodeId, ShardId};
 use shardscope_core::majority::is_majority;
@@ -28,6 +28,8 @@ pub(super) struct Takeovers {
     overwritten_in: u64,
     /// The last term whose leader was told to refuse a write.
     refused_in: u64,
+    /// The last term in which a refusal was told: for a missing entry, and for one of another term.
+    mismatched_in: [u64; 2],
     /// The last entry of an older term that has reached a majority.
     on_majority: Option<LogId>,
 }
@@ -41,8 +43,19 @@ struct Newcomer {
 }
 
 impl Takeovers {
-    pub(super) fn note(&mut self, event: &EventKind, cluster: &Cluster) -> Option<Step> {
+    /// `mismatch` is that of the call to which the event belongs.
+    pub(super) fn note(
+        &mut self,
+        event: &EventKind,
+        mismatch: Option<Mismatch>,
+        cluster: &Cluster,
+    ) -> Option<Step> {
         let step = match *event {
+            EventKind::ReplicaStarted { node, shard, .. } => {
+                let log = log_of(node, shard, cluster)?.tail(ENTRIES_MAX, Entry::clone);
+                self.tails.entry((shard, node)).or_insert(log);
+                return None;
+            }
             EventKind::NodeCrashed { node, .. } => {
                 self.leaders.retain(|at, _| at.1 != node);
                 self.newcomer.take_if(|it| it.node == node);
@@ -78,6 +91,7 @@ impl Takeovers {
                 ..
             } => self
                 .overwritten(node, shard, cluster)
+                .or_else(|| self.first_mismatch(mismatch?))
                 .or_else(|| self.old_majority(shard, cluster))?,
             EventKind::MessageDelivered {
                 kind: MessageKind::Append,
@@ -95,6 +109,12 @@ impl Takeovers {
             _ => return None,
         };
         Some(Step::Takeover(event.shard()?, step))
+    }
+
+    fn first_mismatch(&mut self, mismatch: Mismatch) -> Option<TakeoverStep> {
+        let told_in = &mut self.mismatched_in[usize::from(mismatch.has_other)];
+        (std::mem::replace(told_in, mismatch.term) != mismatch.term)
+            .then_some(TakeoverStep::Mismatch(mismatch))
     }
 
     /// The first write that reaches a leader after its lease has ended.

@@ -1,11 +1,10 @@
 //! Follows one write from the leader's log, through the copies and their majority, to its apply.
 
-use super::requests::CLIENT;
 use super::step::{Step, WriteStep};
 use crate::cluster::Cluster;
 use crate::stage::{SEARCHED_ENTRIES, has_flushed_entry, log_of};
 use shardscope_core::event::{EventKind, Role};
-use shardscope_core::id::{NodeId, ShardId};
+use shardscope_core::id::{ClientId, NodeId, ShardId};
 use shardscope_core::majority::is_majority;
 use shardscope_core::raft::entry::Proposal;
 use shardscope_core::raft::types::{Entry, EntryPayload};
@@ -13,14 +12,15 @@ use shardscope_core::traffic::{Endpoint, MessageKind};
 
 /// A retry has another entry, which is not followed.
 pub(super) struct WritePath {
-    serial: u64,
+    /// The client and the number of the write.
+    write: (ClientId, u64),
     /// The entry, its leader, and the last step.
     found: Option<(ShardId, Entry, NodeId, WriteStep)>,
 }
 
 impl WritePath {
-    pub(super) fn new(serial: u64) -> Self {
-        Self { serial, found: None }
+    pub(super) fn new(client: ClientId, serial: u64) -> Self {
+        Self { write: (client, serial), found: None }
     }
 
     pub(super) fn note(&mut self, event: &EventKind, cluster: &Cluster) -> Option<Step> {
@@ -35,7 +35,7 @@ impl WritePath {
             else {
                 return None;
             };
-            let entry = find(self.serial, node, shard, cluster)?;
+            let entry = find(self.write, node, shard, cluster)?;
             self.found = Some((shard, entry.clone(), node, WriteStep::Logged(node)));
             return Some(Step::Write(shard, entry, WriteStep::Logged(node)));
         };
@@ -47,7 +47,7 @@ impl WritePath {
                 WriteStep::Logged(_),
                 &EventKind::MessageDelivered { to: Endpoint::Node(node), .. },
             ) if node != *leader
-                && find(self.serial, node, *shard, cluster)?.log_id == entry.log_id =>
+                && find(self.write, node, *shard, cluster)?.log_id == entry.log_id =>
             {
                 WriteStep::Copied(node)
             }
@@ -67,8 +67,8 @@ impl WritePath {
             }
             (
                 WriteStep::Majority { .. },
-                &EventKind::WriteApplied { node, client: CLIENT, serial, index, .. },
-            ) if (node, serial, index) == (*leader, self.serial, entry.log_id.index) => {
+                &EventKind::WriteApplied { node, client, serial, index, .. },
+            ) if (node, (client, serial), index) == (*leader, self.write, entry.log_id.index) => {
                 WriteStep::Applied(node)
             }
             _ => return None,
@@ -78,10 +78,10 @@ impl WritePath {
 }
 
 /// The first entry of a write that a node has in the end of its log.
-fn find(serial: u64, node: NodeId, shard: ShardId, cluster: &Cluster) -> Option<Entry> {
+fn find(id: (ClientId, u64), node: NodeId, shard: ShardId, cluster: &Cluster) -> Option<Entry> {
     let own = |entry: &Entry| {
         let EntryPayload::Normal(Proposal::Write(write)) = &entry.payload else { return None };
-        ((write.client, write.serial) == (CLIENT, serial)).then(|| entry.clone())
+        ((write.client, write.serial) == id).then(|| entry.clone())
     };
     log_of(node, shard, cluster)?.tail(SEARCHED_ENTRIES as usize, own).into_iter().flatten().next()
 }

@@ -16,7 +16,6 @@ use shardscope_core::event::{Event, EventKind, Role};
 use shardscope_core::id::{NodeId, ShardId};
 use shardscope_core::key::{Descriptor, KeyRange};
 use shardscope_core::node::status;
-use shardscope_core::raft::bootstrap::INITIAL_TERM;
 use shardscope_core::runtime::Time;
 use shardscope_engine::history::{OutageHistory, VoteCounts};
 
@@ -52,16 +51,16 @@ pub struct ClusterHistory {
 }
 
 impl ClusterHistory {
-    /// The empty history of a cluster with these keys.
+    /// The empty history of a cluster with these keys. If it `starts_asleep`, it has the leaders of term 1 already.
     #[must_use]
-    pub fn new(space: KeyRange) -> Self {
+    pub fn new(space: KeyRange, starts_asleep: bool) -> Self {
         Self {
             load: RecentLoad::new(space),
             before_change: None,
             before_fault: None,
             ranges: RangeHistory::default(),
             figures: PhaseLatencies::default(),
-            outages: OutageHistory::new(space, Some(INITIAL_TERM)),
+            outages: OutageHistory::new(space, Some(starts_asleep.into())),
             votes: VoteCounts::default(),
             descriptors: LiteMap::new(),
             moved: None,

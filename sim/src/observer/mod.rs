@@ -56,7 +56,10 @@ pub(crate) struct Observer {
 impl Observer {
     pub(crate) fn new(cluster: &Cluster, checked: bool) -> Self {
         Self {
-            history: ClusterHistory::new(cluster.options.key_space()),
+            history: ClusterHistory::new(
+                cluster.options.key_space(),
+                cluster.options.starts_asleep(),
+            ),
             traffic: TrafficCounts::default(),
             servable_ranges: ServableRanges::default(),
             state: StateReporter::default(),

@@ -52,8 +52,8 @@ impl RunOptions for Options {
     }
 
     fn elections(&self) -> Option<ElectionSettings> {
-        let Self { heartbeat_ms, election_timeout_ms, pre_vote, .. } = *self;
-        Some(ElectionSettings { heartbeat_ms, election_timeout_ms, pre_vote })
+        let Self { heartbeat_ms, election_timeout_ms, .. } = *self;
+        Some(ElectionSettings { heartbeat_ms, election_timeout_ms, pre_vote: self.raft().pre_vote })
     }
 
     fn warning(&self) -> Option<String> {

@@ -1,12 +1,13 @@
-//! The requests of the client that carries out commands, and what became of them.
+//! The requests of the clients that carry out commands, and what became of them.
 
 use serde::Serialize;
 
 use super::Wordings;
+use super::entries::request_number;
 use crate::checker::display_value;
 use crate::view::{OUTAGE_MIN_NS, View};
 use shardscope_core::event::OperationOutcome;
-use shardscope_core::id::{NodeId, ShardId};
+use shardscope_core::id::{ClientId, NodeId, ShardId};
 use shardscope_core::key::Key;
 use shardscope_core::operation::{Answer, Change, Operation, WriteAnswer};
 use shardscope_core::runtime::Time;
@@ -55,6 +56,7 @@ pub struct RequestLine {
 /// A client's request, and how it ended.
 #[derive(Clone, Copy)]
 pub(crate) struct Exchange {
+    pub(crate) client: ClientId,
     pub(crate) key: Key,
     pub(crate) operation: Operation,
     /// `None` while the client waits.
@@ -76,8 +78,9 @@ pub(crate) struct Exchange {
 }
 
 impl Exchange {
-    pub(crate) fn new(key: Key, operation: Operation) -> Self {
+    pub(crate) fn new(client: ClientId, key: Key, operation: Operation) -> Self {
         Self {
+            client,
             key,
             operation,
             outcome: None,
@@ -104,7 +107,8 @@ impl Exchange {
 
     /// Such as `#2 write key 3 = 20`.
     pub(super) fn name(&self) -> String {
-        let number = self.serial.map(|it| format!("#{it} ")).unwrap_or_default();
+        let number =
+            self.serial.map(|it| request_number(self.client, it) + " ").unwrap_or_default();
         if let Operation::Scan { end } = self.operation {
             return format!("{number}scan keys {}–{}", self.key, end.0 - 1);
         }

@@ -2,9 +2,10 @@
 
 use super::Wordings;
 use crate::cluster::Cluster;
+use crate::options::Given;
 use shardscope_core::client::Client;
 use shardscope_core::event::{EntryKind, MergeStep, Role};
-use shardscope_core::id::{NodeId, ReplicaId, ShardId};
+use shardscope_core::id::{ClientId, NodeId, ReplicaId, ShardId};
 use shardscope_core::operation::Change;
 use shardscope_core::raft::entry::{Proposal, entry_kind};
 use shardscope_core::raft::log_store::LogStore;
@@ -72,10 +73,15 @@ pub(super) fn read(
     }
 }
 
-/// The number of a client's write.
-pub(super) fn serial_of(entry: &Entry) -> Option<u64> {
+/// The client and the number of a write.
+pub(super) fn serial_of(entry: &Entry) -> Option<(ClientId, u64)> {
     let EntryPayload::Normal(Proposal::Write(write)) = &entry.payload else { return None };
-    Some(write.serial)
+    Some((write.client, write.serial))
+}
+
+/// Such as `#2`. Only a client after the first one is named: `c2#1`.
+pub(super) fn request_number(client: ClientId, serial: u64) -> String {
+    if client.0 == 1 { format!("#{serial}") } else { format!("{client}#{serial}") }
 }
 
 /// What an entry says. The variation selector keeps phones from drawing a symbol as an emoji.
@@ -112,7 +118,12 @@ pub(super) fn content(entry: &Entry) -> Wordings {
         },
         EntryPayload::Normal(Proposal::Write(write)) => match (write.key, write.change) {
             (key, Change::Put { value }) if Client::author_of(value).is_none() => vec![
-                format!("key {key} = {value} (#{})", write.serial),
+                match write.client {
+                    Given::CLIENT => format!("key {key} = {value}"),
+                    client => {
+                        format!("key {key} = {value} ({})", request_number(client, write.serial))
+                    }
+                },
                 format!("key {key} = {value}"),
                 format!("= {value}"),
             ],

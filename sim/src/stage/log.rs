@@ -13,6 +13,8 @@ use shardscope_core::raft::types::{Entry, EntryPayload};
 
 /// No screen has room for more.
 const ROWS_MAX: usize = 5;
+/// With a single shard and no load, there is room for the logs of the Raft paper's figure 7.
+const WHOLE_MAX: usize = 12;
 
 /// Some indexes of a log, on all of its replicas.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -40,7 +42,7 @@ pub struct RowEntry {
     pub index: u64,
     /// Its term; 0 if the replica's log does not have it.
     pub term: u64,
-    /// Its content.
+    /// Its content; empty for a given entry that writes nothing.
     pub words: Wordings,
     /// What has happened to it, if that is unusual.
     pub note: &'static str,
@@ -68,7 +70,8 @@ pub enum EntryState {
 
 impl Source<'_> {
     /// The rows, and the entry that is their subject, while it can still take effect.
-    pub(super) fn log(&self, shard: ShardId) -> (LogRows, Option<Entry>) {
+    pub(super) fn log(&self, shard: ShardId, is_whole: bool) -> (LogRows, Option<Entry>) {
+        let rows = if is_whole { WHOLE_MAX } else { ROWS_MAX };
         let mut ends: Vec<u64> = self.replicas(shard).map(|it| it.last_log).collect();
         ends.sort_unstable_by(|a, b| b.cmp(a));
         let notable = self.notable_entries(shard);
@@ -90,9 +93,8 @@ impl Source<'_> {
                 || self.replicas(shard).any(|it| self.read(it, index).is_some())
                 || subject == Some(index)
         };
-        for index in [anchor].into_iter().chain(near).chain((1..=newest).rev().take(ROWS_MAX)) {
-            if index > 0 && indexes.len() < ROWS_MAX && !indexes.contains(&index) && is_shown(index)
-            {
+        for index in [anchor].into_iter().chain(near).chain((1..=newest).rev().take(rows)) {
+            if index > 0 && indexes.len() < rows && !indexes.contains(&index) && is_shown(index) {
                 indexes.push(index);
             }
         }
@@ -185,7 +187,10 @@ impl Source<'_> {
             }
             None => ("", state),
         };
-        Some(row(entry.log_id.leader_id.term, content(&entry), note, state))
+        let term = entry.log_id.leader_id.term;
+        let has_only_term =
+            entry.payload == EntryPayload::Blank && self.cluster.options.gives_entry(index, term);
+        Some(row(term, if has_only_term { Vec::new() } else { content(&entry) }, note, state))
     }
 
     /// Whether a replica has committed an entry that excludes this one.

@@ -9,7 +9,7 @@ use super::{Exchange, Source, Subject};
 use crate::checker::display_value;
 use crate::cluster::Cluster;
 use shardscope_core::event::{DropReason, EventKind};
-use shardscope_core::id::NodeId;
+use shardscope_core::id::{ClientId, NodeId};
 use shardscope_core::message::{Message, Reply, Request, Retry};
 use shardscope_core::network::{Envelope, Payload};
 use shardscope_core::operation::Operation;
@@ -24,6 +24,9 @@ const LOSS_SHOWN: Duration = Duration::from_millis(250);
 /// The most events that are searched for lost messages, and the most links on which they are shown.
 const EVENTS_MAX: u64 = 2000;
 const LOSSES_MAX: usize = 24;
+
+/// The name of a read says nothing about its client.
+const ANY_CLIENT: ClientId = ClientId(1);
 
 /// A message in flight that carries the subject.
 pub(crate) struct Carrier {
@@ -169,10 +172,12 @@ fn label_of(message: &Message) -> Option<String> {
             let exchange = match *request {
                 Request::Write(write) => Exchange {
                     serial: Some(write.serial),
-                    ..Exchange::new(write.key, Operation::Write(write.change))
+                    ..Exchange::new(write.client, write.key, Operation::Write(write.change))
                 },
-                Request::Read { key, .. } => Exchange::new(key, Operation::Read),
-                Request::Scan { start, end, .. } => Exchange::new(start, Operation::Scan { end }),
+                Request::Read { key, .. } => Exchange::new(ANY_CLIENT, key, Operation::Read),
+                Request::Scan { start, end, .. } => {
+                    Exchange::new(ANY_CLIENT, start, Operation::Scan { end })
+                }
             };
             return Some(exchange.name());
         }
@@ -191,6 +196,7 @@ fn label_of(message: &Message) -> Option<String> {
         Message::Raft(_) => label_of_kind(message.kind()),
         Message::RaftReply(RaftReply::Vote { response, .. }) if response.vote_granted => "yes",
         Message::RaftReply(RaftReply::Vote { .. }) => "no",
+        Message::RaftReply(RaftReply::Append(_)) if !message.ok() => "refused",
         Message::RaftReply(_) if message.kind() == MessageKind::Append && message.ok() => "stored",
         _ => return None,
     };

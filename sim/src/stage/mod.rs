@@ -3,10 +3,12 @@
 //! A step of the narration names a [`Subject`]. Its [`Focus`] is read from the cluster at each moment, so a quorum fills
 //! while the run plays. Nothing here changes the cluster.
 
+mod calls;
 mod client;
 mod entries;
 mod log;
 mod messages;
+mod paper;
 mod past;
 mod quorum;
 mod remarks;
@@ -16,11 +18,13 @@ use serde::Serialize;
 
 use crate::cluster::Cluster;
 use crate::view::{ReplicaView, RoleView, View};
+pub(crate) use calls::{Call, Mismatch};
 pub(crate) use client::{ClientHistory, Exchange};
 pub(crate) use entries::{SEARCHED_ENTRIES, Which, has_flushed_entry, log_of};
 use log::LogRows;
 use messages::Carrier;
 pub(crate) use messages::{LostMessage, lost_messages};
+use paper::Paper;
 pub(crate) use past::LessonPast;
 use quorum::Quorum;
 pub(crate) use quorum::voter_sets;
@@ -29,7 +33,7 @@ use shardscope_core::id::{ClientId, NodeId, ShardId};
 use shardscope_core::key::Key;
 use shardscope_core::raft::types::Entry;
 use shardscope_core::traffic::Endpoint;
-pub(crate) use votes::NoVote;
+pub(crate) use votes::{NoVote, voted_for};
 
 /// The details that the stage adds for one sentence.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -49,6 +53,8 @@ pub struct Focus {
     pub labels: Vec<(u64, String)>,
     /// A client whose route was refused, and its new routes.
     pub rerouted: Option<(u64, Wordings)>,
+    /// `None` unless the stage shows every entry and message of a single shard.
+    pub paper: Option<Paper>,
 }
 
 /// The same fact in fewer and fewer words. The page shows the first wording that fits.
@@ -118,6 +124,7 @@ impl Subject {
     pub(crate) fn focus(
         self,
         entries: &[Entry],
+        call: Option<&Call>,
         lesson: Option<&LessonPast>,
         cluster: &Cluster,
         view: &View,
@@ -143,7 +150,8 @@ impl Subject {
         };
         let open =
             self.shard().or_else(|| lesson.and(view.shards.first()).map(|it| ShardId(it.id)));
-        let (log, entry) = open.map(|shard| source.log(shard)).unzip();
+        let paper = open.filter(|_| view.shards.len() == 1).and_then(|it| source.paper(it, call));
+        let (log, entry) = open.map(|shard| source.log(shard, paper.is_some())).unzip();
         Some(Focus {
             shards,
             log,
@@ -151,6 +159,7 @@ impl Subject {
             remarks: view.replicas.iter().filter_map(|replica| source.remark(replica)).collect(),
             labels: source.labels(),
             rerouted: source.rerouted(),
+            paper,
         })
     }
 }

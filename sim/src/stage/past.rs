@@ -2,12 +2,13 @@
 
 use litemap::LiteMap;
 
+use super::calls::Calls;
 use super::entries::{SEARCHED_ENTRIES, has_flushed_entry, log_of, serial_of};
 use super::votes::NoVote;
 use crate::cluster::Cluster;
 use crate::phase::PhasePlan;
 use shardscope_core::event::{EventKind, Role};
-use shardscope_core::id::{NodeId, ShardId};
+use shardscope_core::id::{ClientId, NodeId, ShardId};
 use shardscope_core::message::Message;
 use shardscope_core::node::Node;
 use shardscope_core::operation::WriteAnswer;
@@ -25,6 +26,7 @@ pub(crate) struct LessonPast {
     pub(super) nodes: LiteMap<NodeId, NodePast>,
     /// The last index that a replica of each shard has applied. A leader that crashes may be the only one that knew.
     pub(super) committed: LiteMap<ShardId, u64>,
+    pub(crate) calls: Calls,
 }
 
 #[derive(Default)]
@@ -51,8 +53,8 @@ pub(super) enum Unflushed {
 }
 
 impl Unflushed {
-    /// The number of a write; `None` for a split or its new replica.
-    fn serial(&self) -> Option<u64> {
+    /// The client and the number of a write; `None` for a split or its new replica.
+    fn serial(&self) -> Option<(ClientId, u64)> {
         let Self::Entry(entry) = self else { return None };
         serial_of(entry)
     }
@@ -143,8 +145,8 @@ impl LessonPast {
             EventKind::WriteApplied {
                 shard, index, answer: WriteAnswer::Unequal { .. }, ..
             } => self.skip((shard.0, index, "no match")),
-            EventKind::WriteApplied { serial, .. } => {
-                drop(past.lost.take_if(|it| it.serial() == Some(serial)));
+            EventKind::WriteApplied { client, serial, .. } => {
+                drop(past.lost.take_if(|it| it.serial() == Some((client, serial))));
             }
             EventKind::SplitApplied { .. } => drop(past.lost.take_if(|it| it.serial().is_none())),
             _ => {}

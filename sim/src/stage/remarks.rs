@@ -68,7 +68,8 @@ impl Source<'_> {
                 NoVote::of(voter, candidate, shard, self.cluster, None).filter(|_| has_answered)
             }
         };
-        let [_, long, short] = why?.words();
+        // It is a follower now.
+        let [_, long, short] = why.filter(|it| *it != NoVote::Leads)?.words();
         Some([format!("no: {long}"), short])
     }
 

@@ -1,4 +1,4 @@
-//! Why a replica refuses its vote.
+//! Whom a replica has voted for, and why it refuses its vote.
 
 use std::time::Duration;
 
@@ -6,8 +6,20 @@ use super::LessonPast;
 use super::entries::log_of;
 use crate::cluster::Cluster;
 use shardscope_core::event::Role;
-use shardscope_core::id::{NodeId, ShardId};
+use shardscope_core::id::{NodeId, ReplicaId, ShardId};
+use shardscope_core::node::Node;
 use shardscope_core::plant::Plant;
+use shardscope_core::raft::log_store::LogStore;
+use shardscope_core::raft::rows;
+
+/// The node that the stored vote of a replica names.
+pub(crate) fn voted_for(node: NodeId, replica: ReplicaId, cluster: &Cluster) -> Option<NodeId> {
+    let disk = cluster.node(node).ok()?.disk();
+    let chosen = LogStore::new(disk.clone(), replica).vote()?.leader_id.voted_for;
+    let shard = rows::shard_of(disk, replica);
+    let mut holders = cluster.nodes.iter();
+    holders.find(|it| rows::shard_of(it.disk(), chosen) == shard).map(Node::id)
+}
 
 /// The reason for a refused vote. OpenRaft's answer has none, so it is read from the voter's state.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -22,6 +34,8 @@ pub(crate) enum NoVote {
     /// It has learned of that node's campaign from an answer, and stored the vote that came with it.
     Adopted(NodeId),
     LaterTerm,
+    /// It was given the candidate's term without a vote.
+    SameTerm,
     /// The candidate has timed out again, and this is the answer to its earlier request.
     NotAsked,
 }
@@ -73,6 +87,7 @@ impl NoVote {
                     Self::Adopted(node)
                 }
                 Some(node) => Self::VotedFor(node),
+                None if own.vote == Some((term, rows::NODE)) => Self::SameTerm,
                 None => Self::NotAsked,
             },
         })
@@ -86,9 +101,10 @@ impl NoVote {
             Self::AwaitsLeader => {
                 ["it still waits for its last leader", "awaits its leader", "no: lease"]
             }
-            Self::NewerLog => ["its own log is newer", "own log is newer", "no: log"],
+            Self::NewerLog => ["its own log is newer", "own log is newer", "no: newer"],
             Self::IsCandidate => ["it has voted for itself", "voted for itself", "for itself"],
             Self::LaterTerm => ["it is in a later term", "later term", "no: term"],
+            Self::SameTerm => ["it is already in that term", "same term", "no: term"],
             Self::NotAsked => {
                 ["the newest request has not reached it", "not asked yet", "not asked"]
             }

@@ -115,7 +115,7 @@ fn a_short_outage_does_not_hide_a_long_time_without_a_leader() {
 fn refused_work_and_new_leaders_are_among_the_events() {
     let script = "phase 1\nafter 1 s slow_link n1 n3 by_ns=400ms\nafter 1 s transfer_leader shard_a n3\nafter 3 s crash n1\nwait 5 s";
     let text = Report::of(&checked_run(script), &Default::default(), None).to_markdown();
-    assert_has(&text, &["refused to transfer leadership to n3", "leads shard_a in term 7"]);
+    assert_has(&text, &["refused to transfer leadership to n3", "leads shard_a in term 2"]);
 }
 
 #[test]

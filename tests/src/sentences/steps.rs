@@ -340,10 +340,14 @@ impl Claim<'_> {
         });
         Some(match self.topic {
             "load" => self.was_commanded(|it| *it == Command::Load { on: text.contains("start") }),
-            "request" | "late" => !view.clients[0].pending.is_empty(),
+            "request" | "late" => {
+                view.clients.iter().any(|it| it.id == numbers[0] && !it.pending.is_empty())
+            }
             "answer" => completed.is_some_and(|(client, key, _, answer)| {
                 let is_failure = text.contains("could not") || text.contains("no answer");
-                client == 1 && numbers.contains(&key) && answer.is_none() == is_failure
+                (!text.starts_with("Client") || client == numbers[0])
+                    && numbers.contains(&key)
+                    && answer.is_none() == is_failure
             }),
             "written" => {
                 completed.is_some_and(|it| *numbers == [it.0, it.1] && it.2 == OperationOutcome::Ok)
@@ -416,6 +420,19 @@ impl Claim<'_> {
         })
     }
 
+    fn has_refused_entries(&self, shard: &ShardView, refuser: u16) -> bool {
+        let term_on = |node: u16| {
+            let log =
+                self.view.logs.iter().find(|log| (log.shard, log.node) == (shard.id, node))?;
+            log.entries.iter().find(|it| it.index == self.numbers[0]).map(|it| it.term)
+        };
+        // OpenRaft has already deleted an entry of another term.
+        term_on(refuser).is_none() && self.events_now().any(|event| {
+            matches!(*event, EventKind::MessageSent { reply: true, from: Endpoint::Node(from), to: Endpoint::Node(to), .. }
+                if from.0 == refuser && term_on(to.0).is_some())
+        })
+    }
+
     fn of_fault(&self, shard: &ShardView) -> Option<bool> {
         let Self { nodes, text, checker: StepChecker { ledger, .. }, .. } = self;
         let on = |node: u16| self.replica(shard.id, node);
@@ -445,6 +462,7 @@ impl Claim<'_> {
             "first-commit" => self.events_now().any(|event| {
                 matches!(*event, EventKind::Applied { node, kind: EntryKind::Blank, .. } if node.0 == nodes[0])
             }),
+            "mismatch" => self.has_refused_entries(shard, nodes[0]),
             "repaired" => {
                 let log = self.view.logs.iter().find(|log| (log.shard, log.node) == (shard.id, nodes[0]))?;
                 log.entries.iter().any(|it| it.index == self.numbers[0] && it.term != self.numbers[1])

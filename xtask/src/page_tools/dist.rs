@@ -18,8 +18,8 @@ use xtask::{browsers, process, step};
 use crate::{head_start, single_file, versions};
 use shardscope_single_file::SCRIPT;
 
-/// Largest size of the wasm module, gzipped.
-const WASM_BYTES_MAX: usize = 1_300_000;
+/// Largest size of the wasm module, gzipped. The course may add up to 150 kB to 1,300 kB, and has taken 20.
+const WASM_BYTES_MAX: usize = 1_320_000;
 
 /// Largest size of all other files that the page loads when it opens, each minified and gzipped. A slow link loads
 /// this much within a second.

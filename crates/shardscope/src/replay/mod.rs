@@ -75,6 +75,9 @@ pub struct ReplayArgs {
     /// Print only the result, as JSON: outages, counts of operations, and violations
     #[arg(long, conflicts_with_all = ["all", "beside", "likely", "decided", "causes", "what_if"])]
     json: bool,
+    /// Also print each replica's log, term, vote and commit index at the end, as `given` lines of a script
+    #[arg(long)]
+    logs: bool,
     /// Succeed even if a split, move, merge, transfer or drain of the script was not carried out
     #[arg(long)]
     allow_incomplete: bool,
@@ -373,7 +376,8 @@ fn print_result(
     let violations = run.violations();
     let is_good = difference.is_none() && violations.is_empty();
     if args.json {
-        let report = RunReport::new(kind, difference, run, named);
+        let mut report = RunReport::new(kind, difference, run, named);
+        report.logs = args.logs.then(|| run.logs());
         println!("{}", serde_json::to_string_pretty(&report).map_err(|e| e.to_string())?);
         return Ok(is_good);
     }
@@ -404,6 +408,9 @@ fn print_result(
     }
     print_observations(run);
     print_end(run);
+    for line in if args.logs { run.logs() } else { Vec::new() } {
+        println!("given {line}");
+    }
     print_commands(run);
     for line in named.without_result() {
         println!("  no result before the run ended: {line}");

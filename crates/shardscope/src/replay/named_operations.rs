@@ -1,6 +1,6 @@
 //! Finds the events with the results of the operations that commands have asked for, among those of the load.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 
 use shardscope_sim::{
     Answer, Change, ClientId, Command, Event, EventKind, Operation, Time, WriteAnswer,
@@ -8,52 +8,61 @@ use shardscope_sim::{
 
 use super::report::script_line;
 
-/// The client that carries out commands, in their order.
-const CLIENT: ClientId = ClientId(1);
-
 #[derive(Default)]
 pub(super) struct NamedOperations {
-    /// The operations that have not begun, each with the time of its command.
+    /// The client that the last `client` command has chosen.
+    chosen: Option<ClientId>,
+    clients: BTreeMap<ClientId, Queue>,
+    pub(super) results: Vec<Event>,
+}
+
+/// The operations of one client, each with the time of its command.
+#[derive(Default)]
+struct Queue {
+    /// Those that have not begun.
     waiting: VecDeque<(u64, Command)>,
-    /// The operation that has begun, until its first result.
+    /// The one that has begun, until its first result.
     unanswered: Option<(u64, Command)>,
     is_under_way: bool,
-    pub(super) results: Vec<Event>,
 }
 
 impl NamedOperations {
     pub(super) fn note_command(&mut self, time: Time, command: &Command) {
-        if command.operation().is_some() {
-            self.waiting.push_back((time.as_nanos(), command.clone()));
+        if let Command::Client { number } = *command {
+            self.chosen = Some(ClientId(number));
+        } else if command.operation().is_some() {
+            let queue = self.clients.entry(self.chosen.unwrap_or(ClientId(1))).or_default();
+            queue.waiting.push_back((time.as_nanos(), command.clone()));
         }
     }
 
     /// The operations that have no result yet, as lines of a script.
     pub(super) fn without_result(&self) -> Vec<String> {
-        self.unanswered.iter().chain(&self.waiting).map(script_line).collect()
+        let all = self.clients.values().flat_map(|it| it.unanswered.iter().chain(&it.waiting));
+        all.map(script_line).collect()
     }
 
     /// Returns whether the event is such a result.
     pub(super) fn note(&mut self, event: &Event) -> bool {
-        match event.kind {
-            EventKind::Invoked { client: CLIENT, key, operation, .. } => {
-                let is_it = |(_, command): &mut (u64, Command)| {
-                    command.operation() == Some((key, operation))
-                };
-                self.unanswered = self.waiting.pop_front_if(is_it);
-                self.is_under_way = self.unanswered.is_some();
-                false
-            }
-            EventKind::Completed { client: CLIENT, .. }
-            | EventKind::Scanned { client: CLIENT, .. }
-                if self.is_under_way =>
-            {
-                self.unanswered = None;
-                self.results.push(event.clone());
-                true
-            }
-            _ => false,
+        let (EventKind::Invoked { client, .. }
+        | EventKind::Completed { client, .. }
+        | EventKind::Scanned { client, .. }) = event.kind
+        else {
+            return false;
+        };
+        let Some(queue) = self.clients.get_mut(&client) else { return false };
+        if let EventKind::Invoked { key, operation, .. } = event.kind {
+            let is_it =
+                |(_, command): &mut (u64, Command)| command.operation() == Some((key, operation));
+            queue.unanswered = queue.waiting.pop_front_if(is_it);
+            queue.is_under_way = queue.unanswered.is_some();
+            return false;
         }
+        if queue.is_under_way {
+            queue.unanswered = None;
+            self.results.push(event.clone());
+        }
+        queue.is_under_way
     }
 }
 

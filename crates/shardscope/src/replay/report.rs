@@ -52,6 +52,9 @@ pub(super) struct RunReport {
     violations: Vec<Violation>,
     /// How many repeated violations were not kept.
     omitted_violations: u64,
+    /// The lines of `--logs`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) logs: Option<Vec<String>>,
 }
 
 #[derive(Serialize)]
@@ -129,6 +132,7 @@ impl RunReport {
             omitted_periods: history.omitted_interruptions(),
             violations: run.violations(),
             omitted_violations: run.omitted_violations(),
+            logs: None,
         }
     }
 }

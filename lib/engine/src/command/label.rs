@@ -21,6 +21,8 @@ impl Command {
             Self::Heal => "Heal all links",
             Self::HealNode { .. } => "Reconnect",
             Self::Elect { .. } => "Time out",
+            Self::PreVote { .. } => "Pre-vote of",
+            Self::Client { number } => return format!("Use client {number}"),
             Self::TransferLeader { .. } => "Hand the lead to",
             Self::Move { .. } => "Move a shard to",
             Self::Merge { .. } => "Merge two shards",

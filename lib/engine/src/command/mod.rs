@@ -242,24 +242,24 @@ pub enum Command {
     CrashPlacement,
     /// Restart placement from its disk. It continues the unfinished splits and moves.
     RestartPlacement,
-    /// Let the first client write a key.
+    /// Let a [client](Self::Client) write a key.
     Write {
         /// Which key.
         key: Key,
         /// The new value.
         value: u64,
     },
-    /// Let the first client read a key.
+    /// Let a [client](Self::Client) read a key.
     Read {
         /// Which key.
         key: Key,
     },
-    /// Let the first client delete a key.
+    /// Let a [client](Self::Client) delete a key.
     Delete {
         /// Which key.
         key: Key,
     },
-    /// Let the first client set a key if it has the expected value.
+    /// Let a [client](Self::Client) set a key if it has the expected value.
     CompareAndSet {
         /// Which key.
         key: Key,
@@ -268,7 +268,7 @@ pub enum Command {
         /// The new value.
         value: u64,
     },
-    /// Let the first client read all pairs in a range of keys, across shards.
+    /// Let a [client](Self::Client) read all pairs in a range of keys, across shards.
     Scan {
         /// First key.
         start: Key,
@@ -330,6 +330,18 @@ pub enum Command {
     Undrain {
         /// Which node.
         node: NodeId,
+    },
+    /// Make a voter hold a pre-vote now. It campaigns if a majority would vote for it.
+    PreVote {
+        /// Of which shard.
+        shard: ShardId,
+        /// On which node.
+        node: NodeId,
+    },
+    /// Give the following requests to this client. Each client sends one request at a time.
+    Client {
+        /// Its number, from 1.
+        number: u64,
     },
 }
 
@@ -410,7 +422,8 @@ commands! {
             "move shard_a n1 n2 n4 learners n5",
             "moves shard_a to n1, n2 and n4, with a learner on n5";
         "transfer_leader": TransferLeader { shard, node } => "transfer_leader shard_a n2", "transfers the leadership of shard_a to n2";
-        "elect": Elect { shard, node } => "elect shard_a n3", "makes n3 start an election now";
+        "elect": Elect { shard, node } => "elect shard_a n3", "makes n3 start an election now, without a pre-vote";
+        "pre_vote": PreVote { shard, node } => "pre_vote shard_a n3", "makes n3 hold a pre-vote now, and an election if it could win";
     }
     CLIENTS {
         "write": Write { key, value } => "write 17 4", "client 1 writes 4 to key 17";
@@ -420,6 +433,7 @@ commands! {
             "compare_and_set key=17 value=5 expected=4",
             "client 1 writes 5 to key 17, if its value is 4";
         "scan": Scan { start, end } => "scan 10 20", "client 1 reads the keys from 10 to 19";
+        "client": Client { number } => "client 2", "gives the following requests to client 2, so that several can be in flight";
         "load": Load { on } => "load on", "starts all clients; load off stops them";
     }
     STORY {
@@ -446,6 +460,7 @@ impl Command {
             | Self::CutOff { node, .. }
             | Self::Reconnect { node, .. }
             | Self::Elect { node, .. }
+            | Self::PreVote { node, .. }
             | Self::HoldApply { node, .. }
             | Self::ReleaseApply { node, .. }
             | Self::SlowDisk { node, .. }
@@ -464,7 +479,7 @@ impl Command {
         }
     }
 
-    /// The operation that the command gives to the first client, and its key.
+    /// The operation that the command gives to a client, and its key.
     #[doc(hidden)]
     #[must_use]
     pub fn operation(&self) -> Option<(Key, Operation)> {

@@ -11,13 +11,14 @@ use shardscope_runtime::order::Order;
 
 /// The options that change the cluster's behaviour or speed. The others describe its size or its load: the search for
 /// causes does not test those, and the report names them.
-pub(crate) const BEHAVIOURS: [&str; 17] = [
+pub(crate) const BEHAVIOURS: [&str; 18] = [
     "link_latency_ns",
     "far_latency_ns",
     "flush_latency_ns",
     "heartbeat_ms",
     "election_timeout_ms",
     "pre_vote",
+    "paper_rules",
     "read_policy",
     "read_from",
     "replace_after_ms",
@@ -84,6 +85,7 @@ impl<O: RunOptions> ReplayPlan<O> {
         use Command as C;
         match command {
             C::NextPhase | C::Phase { .. } | C::Luck { .. } | C::Load { .. } => false,
+            C::Client { .. } => false,
             C::Write { .. } | C::Read { .. } | C::Delete { .. } => self.has_violation,
             C::CompareAndSet { .. } | C::Scan { .. } => self.has_violation,
             _ => !command.is_narration() && !command.is_repair(),

@@ -8,7 +8,7 @@
 //! ```
 //!
 //! An option has the name of its field in the options of the application. Options that have their default value need no
-//! line.
+//! line. The option `given` is a list of texts, and has a line for each: `given n1 log 1 1 2`.
 
 use std::marker::PhantomData;
 
@@ -22,7 +22,9 @@ use crate::error::{Error, ScriptError};
 use crate::typed_text::{shorten, to_plain};
 
 /// The keywords that begin an option line.
-const KEYWORDS: [&str; 2] = ["option", "options"];
+const KEYWORDS: [&str; 3] = ["option", "options", GIVEN];
+/// The option that describes the nodes at the start.
+const GIVEN: &str = "given";
 /// Options that list nodes.
 const NODE_LISTS: [&str; 2] = ["client_homes", "far_nodes"];
 /// For other options without a default, an error suggests the first of these values that fits.
@@ -49,6 +51,16 @@ struct OptionLine {
     value: Value,
 }
 
+impl OptionLine {
+    /// How an error names it, such as `clients` or `given n3`.
+    fn label(&self) -> String {
+        match self.value.as_str().filter(|_| self.name == GIVEN) {
+            Some(text) => format!("{GIVEN} {}", text.split(' ').next().unwrap_or_default()),
+            None => self.name.clone(),
+        }
+    }
+}
+
 impl<O: RunOptions> ScriptFile<O> {
     /// Parses a script.
     ///
@@ -63,7 +75,7 @@ impl<O: RunOptions> ScriptFile<O> {
         let mut commands = String::with_capacity(text.len());
         for (line, raw) in (1..).zip(text.lines()) {
             match split_option(raw).filter(|_| mistake.is_none()) {
-                Some(setting) => match parse_option::<O>(line, &setting, &options) {
+                Some((keyword, text)) => match parse_line::<O>(line, keyword, &text, &options) {
                     Ok(option) => options.push(option),
                     Err(reason) => mistake = Some(ScriptError { line, reason: shorten(&reason) }),
                 },
@@ -87,9 +99,7 @@ impl<O: RunOptions> ScriptFile<O> {
     /// cluster does not have.
     pub fn options_from(&self, options: &O) -> Result<O, ScriptError> {
         let mut fields = fields_of(options);
-        for option in &self.options {
-            fields.insert(option.name.clone(), option.value.clone());
-        }
+        fields.extend(self.settings().map(|it| (it.name, it.value)));
         let changed = read_fields(&fields).and_then(|options: O| match options.validate() {
             Ok(()) => Ok(options),
             Err(Error::Options(reason)) => Err(reason),
@@ -97,7 +107,7 @@ impl<O: RunOptions> ScriptFile<O> {
         });
         let options = changed.map_err(|reason| {
             // The reason names the option that is out of range first.
-            let place = |option: &&OptionLine| reason.find(&option.name).unwrap_or(usize::MAX);
+            let place = |option: &&OptionLine| reason.find(&option.label()).unwrap_or(usize::MAX);
             let line = self.options.iter().min_by_key(place).map_or(1, |option| option.line);
             ScriptError { line, reason: shorten(&reason) }
         })?;
@@ -111,20 +121,28 @@ impl<O: RunOptions> ScriptFile<O> {
     /// [`ScriptError`] names the first option that differs, or a node that the cluster does not have.
     pub fn check_run(&self, options: &O) -> Result<(), ScriptError> {
         let fields = fields_of(options);
-        for OptionLine { line, name, value } in &self.options {
+        for OptionLine { line, name, value } in self.settings() {
             let mut changed = fields.clone();
             changed.insert(name.clone(), value.clone());
             if read_fields::<O>(&changed).as_ref() != Ok(options) {
-                let own = option_text(options, name).unwrap_or_else(|| "none".into());
-                let needed = format_value(name, value);
+                let own = option_text(options, &name).unwrap_or_else(|| "none".into());
+                let needed = format_value(&name, &value);
                 let reason = format!(
                     "the script needs {name} = {needed}, and this run has {own}: run the script from the \
                      start"
                 );
-                return Err(ScriptError { line: *line, reason });
+                return Err(ScriptError { line, reason });
             }
         }
         self.script.check_nodes(options.nodes())
+    }
+
+    /// The options that the script sets. All lines with `given` together are one of them.
+    fn settings(&self) -> impl Iterator<Item = OptionLine> {
+        let given = || self.options.iter().filter(|it| it.name == GIVEN);
+        let value = given().map(|it| it.value.clone()).collect();
+        let joined = given().next().map(|first| OptionLine { value, ..first.clone() });
+        self.options.iter().filter(|it| it.name != GIVEN).cloned().chain(joined)
     }
 
     /// Whether the script sets an option.
@@ -158,7 +176,11 @@ impl<O: RunOptions> ScriptFile<O> {
 /// Lines for the options that differ from the default.
 fn format_options<O: RunOptions>(options: &O, is_written: impl Fn(&str) -> bool) -> String {
     let written = differences(options).into_iter().filter(|(name, _)| is_written(name));
-    written.map(|(name, value)| format!("option {name} = {value}\n")).collect()
+    let lines = |(name, value): (String, String)| match name.as_str() {
+        GIVEN => value.split(", ").map(|node| format!("{GIVEN} {node}\n")).collect(),
+        _ => format!("option {name} = {value}\n"),
+    };
+    written.map(lines).collect()
 }
 
 /// The name and the value of each option that differs from the default.
@@ -224,14 +246,35 @@ pub(crate) fn option_text(options: &impl RunOptions, name: &str) -> Option<Strin
     fields.get(name).map(|value| format_value(name, value))
 }
 
-/// The text after the keyword if the line sets an option.
-fn split_option(line: &str) -> Option<String> {
+/// The keyword and the text after it, if the line sets an option.
+fn split_option(line: &str) -> Option<(&'static str, String)> {
     let line = to_plain(line).to_ascii_lowercase();
     let line = line.trim_start_matches(|c: char| c.is_whitespace() || c == '-');
     let end = line.find(|c: char| !c.is_alphabetic()).unwrap_or(line.len());
     let (keyword, rest) = line.split_at(end);
     let comment = [rest.find('#'), rest.find("//")].into_iter().flatten().min();
-    KEYWORDS.contains(&keyword).then(|| rest[..comment.unwrap_or(rest.len())].trim().into())
+    let keyword = KEYWORDS.into_iter().find(|it| *it == keyword)?;
+    Some((keyword, rest[..comment.unwrap_or(rest.len())].trim().into()))
+}
+
+fn parse_line<O: RunOptions>(
+    line: u32,
+    keyword: &str,
+    text: &str,
+    earlier: &[OptionLine],
+) -> Result<OptionLine, String> {
+    if keyword != GIVEN {
+        return parse_option::<O>(line, text, earlier);
+    }
+    check_option_name::<O>(GIVEN).map_err(|_| "this application cannot start from given logs")?;
+    let options: O = read_fields(&Map::from_iter([(GIVEN.into(), vec![text].into())]))?;
+    // In its standard form, which begins with the node.
+    let given =
+        OptionLine { line, name: GIVEN.into(), value: fields_of(&options)[GIVEN][0].clone() };
+    match earlier.iter().find(|other| other.label() == given.label()) {
+        Some(other) => Err(format!("line {} begins with \"{}\" too", other.line, given.label())),
+        None => Ok(given),
+    }
 }
 
 fn parse_option<O: RunOptions>(
@@ -249,6 +292,9 @@ fn parse_option<O: RunOptions>(
         return Err("a script is a scenario of its own: remove this line".into());
     }
     check_option_name::<O>(&name)?;
+    if name == GIVEN {
+        return Err("write one line for each node, for example: given n1 log 1 1 2".into());
+    }
     if let Some(other) = earlier.iter().find(|other| other.name == name) {
         return Err(format!("line {} sets {name} already", other.line));
     }

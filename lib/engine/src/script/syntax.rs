@@ -66,6 +66,7 @@ const COMMANDS: &[Syntax] = &[
     ("read", "read 17", &[("key", FieldType::Number)]),
     ("delete", "delete 17", &[("key", FieldType::Number)]),
     ("scan", "scan 10 20", &[("start", FieldType::Number), ("end", FieldType::Number)]),
+    ("client", "client 2", &[("number", FieldType::Number)]),
     ("load", "load on", &[("on", FieldType::Switch)]),
     ("luck", "luck 17", &[("salt", FieldType::Number)]),
     ("title", "title \"A crash\"", &[("text", FieldType::Text)]),
@@ -96,7 +97,7 @@ const ALIASES: &[(&str, &str)] = &[
 ];
 
 /// The words besides commands with which a line can begin.
-const KEYWORDS: [&str; 5] = ["wait", "after", "at", "when", "option"];
+const KEYWORDS: [&str; 6] = ["wait", "after", "at", "when", "option", "given"];
 
 /// Words that can mean several commands.
 const AMBIGUOUS: &[(&str, &str)] = &[
@@ -248,6 +249,10 @@ pub(super) fn with_message(text: &str, message: &MessageMatcher) -> Option<Strin
 fn no_command(word: &str) -> String {
     if word == "option" {
         return "an option is not a command: read this script with `ScriptFile::parse`".into();
+    }
+    if word == "given" {
+        return "\"given\" describes the start of a run, so it begins its line, without a time"
+            .into();
     }
     let ambiguous = AMBIGUOUS.iter().find(|(name, _)| *name == word);
     if let Some((_, meant)) = ambiguous {
@@ -437,7 +442,8 @@ pub(super) fn format(command: &Command) -> String {
     let mut written: Vec<&str> = fields.iter().map(|(field, _)| *field).chain(["type"]).collect();
     if fields.is_empty() {
         // Nodes and shards are unambiguous without field names.
-        let last = if verb == "elect" { ["shard", "node"] } else { ["node", "shard"] };
+        let is_election = ["elect", "pre_vote"].contains(&verb);
+        let last = if is_election { ["shard", "node"] } else { ["node", "shard"] };
         for name in ["from", "to"].into_iter().chain(last) {
             let Some(id) = value[name].as_u64() else { continue };
             text += &if name == "shard" { format!(" {}", ShardId(id)) } else { format!(" n{id}") };

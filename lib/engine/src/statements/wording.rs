@@ -17,8 +17,7 @@ const RANGES_MAX: usize = 2;
 /// More faults than this are not listed.
 const FAULTS_MAX: usize = 3;
 const MAJORITY: &str = "A write needs a majority of the replicas, not all of them.";
-const LEASE: &str =
-    "The followers wait for the old leader's lease to expire, and then hold an election.";
+const LEASE: &str = "In OpenRaft, the followers wait for the old leader's lease to expire, and then hold an election.";
 pub(super) const UNCONFIRMED: &str = "It may be overloaded or newly elected, its links or disks may be too slow, or clients may not reach it.";
 pub(super) const FROZEN: &str = "Reads and writes wait until the merge is complete or cancelled, which needs a working leader of the left shard.";
 pub(crate) const BEGAN_IN_MERGE: &str = "That began during a merge. Until a merge is decided, even a healthy leader may have to refuse writes.";

@@ -1,6 +1,7 @@
 //! The sentences of splits, moves, merges and drains.
 
 use super::{Call, Sentence, clients};
+use crate::narrator::Deviation;
 use crate::narrator::nodes::Nodes;
 use crate::narrator::step::{Cut, DrainStep, MergeProgress, MoveStep, SplitStep};
 use crate::narrator::topic::Topic;
@@ -55,19 +56,23 @@ pub(super) fn split(Cut { parent, child, key }: Cut, step: SplitStep) -> Sentenc
             Topic::ChildLeads,
             format!("**{child}** is a new Raft group and has elected its own leader."),
             "The node that led before the split starts an election at once. Even a replica that still awaits the \
-             split can vote. Its writes begin when the new leader has committed its first entry.",
+             split can vote. Its log begins after index 5 and term 5, as in TiKV, so that it is always newer than \
+             the empty log of such a replica.",
         )
         .with_names(("Raft::new(…), then raft.trigger().elect(false)", "Raft::new"), "RAFT_INIT_LOG_TERM, maybe_campaign")
+        .depends_on(Deviation::FirstTerm)
         .shows(Subject::Votes(child, node)),
         SplitStep::WritePassed(client, shard, index) => Sentence::new(
             Topic::WritePasses,
             format!("A write from client {} **gets through the split** without a retry.", client.0),
             format!(
                 "The client still names the old epoch, the version of the range. The leader knows the new one, and \
-                 corrects the write. So {parent} never pauses, and writes for {child} wait on this node for its election."
+                 corrects the write. So {parent} never pauses, and writes for {child} wait on this node for its election. \
+                 TiKV refuses such a write, and its client retries."
             ),
         )
-        .with_names(("raft.client_write(operation)", "client_write"), "Propose")
+        .with_names(("raft.client_write(operation)", "client_write"), "")
+        .depends_on(Deviation::SplitWrites)
         .shows(Subject::Entry(shard, Which::At(index))),
         SplitStep::RouteRefused(reroute) => clients::reroute(reroute),
         SplitStep::Done { left, right } => Sentence::new(
@@ -114,7 +119,7 @@ pub(super) fn relocation(shard: ShardId, step: MoveStep) -> Sentence {
             "A snapshot holds all keys, values and members of the shard at one log index. Each new learner gets \
              one, and then the entries after that index.",
         )
-        .with_names(("RaftNetworkV2::full_snapshot, install_full_snapshot", "RaftNetworkV2::full_snapshot"), "SnapshotTask")
+        .with_names(("RaftNetworkV2::full_snapshot, install_full_snapshot", "RaftNetworkV2::full_snapshot"), "MsgSnapshot")
         .shows_in_flight(Subject::Log(shard)),
         MoveStep::HasData(nodes) => Sentence::new(
             Topic::AddLearner,

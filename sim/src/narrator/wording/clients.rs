@@ -15,17 +15,18 @@ const FIGURES: &str =
     "Each figure covers one second of this run: one before the change, and the last one.";
 
 pub(super) fn request(newest: &Exchange, step: RequestStep) -> Sentence {
+    let client = newest.client.0;
     let sentence = match step {
         RequestStep::Queued => Sentence::new(
             Topic::Request,
-            format!("Client 1 will **{}**.", task(newest)),
+            format!("Client {client} will **{}**.", task(newest)),
             "A client sends one request at a time, so it finishes the earlier ones first.",
         ),
         RequestStep::Late { has_begun } => {
             let cause = if has_begun { "" } else { ", behind an earlier request" };
             Sentence::new(
                 Topic::Late,
-                format!("Client 1 is **still waiting** to {}{cause}.", task(newest)),
+                format!("Client {client} is **still waiting** to {}{cause}.", task(newest)),
                 "A client sends one request at a time, and keeps trying.",
             )
         }
@@ -34,12 +35,12 @@ pub(super) fn request(newest: &Exchange, step: RequestStep) -> Sentence {
     sentence.shows(Subject::Key(newest.key))
 }
 
-pub(super) fn written(client: ClientId, exchange: Exchange) -> Sentence {
+pub(super) fn written(exchange: Exchange) -> Sentence {
     Sentence::new(
         Topic::Written,
         format!(
             "Client {} has **found the leader**, and its write to key {} is done.",
-            client.0, exchange.key
+            exchange.client.0, exchange.key
         ),
         "A client retries a write with the same serial number, so it is applied only once. A value such as c2·57 \
          is what client 2 wrote with its request 57.",
@@ -91,19 +92,23 @@ fn task(&Exchange { key, operation, .. }: &Exchange) -> String {
 }
 
 fn answer(reply: &Exchange) -> Sentence {
-    let Exchange { key, operation, took_ns, .. } = *reply;
+    let Exchange { client: ClientId(client), key, operation, took_ns, .. } = *reply;
     let (request, took) = (task(reply), span(took_ns));
     if let (Some(Answer::Value(Some(old))), Some(new)) = (reply.answer, reply.missed_value) {
         return Sentence::new(
             Topic::StaleRead,
-            format!("Client 1 reads key {key}, and gets **the old value**: {old}, not {new}."),
+            format!(
+                "Client {client} reads key {key}, and gets **the old value**: {old}, not {new}."
+            ),
             "The value was overwritten before the read began, and the client was told so.",
         );
     }
     if let Some(new) = reply.missed_value {
         return Sentence::new(
             Topic::Answer,
-            format!("Client 1 is told that key {key} is **empty**, although it wrote {new}."),
+            format!(
+                "Client {client} is told that key {key} is **empty**, although it wrote {new}."
+            ),
             "That write was done before the read began, and nothing has deleted the key.",
         );
     }
@@ -128,13 +133,15 @@ fn answer(reply: &Exchange) -> Sentence {
             Some(_),
             Operation::Write(Change::Put { value } | Change::CompareAndSet { value, .. }),
         ) => {
-            format!("Client 1 has written **{value}** to key {key}. That took {took}.")
+            format!("Client {client} has written **{value}** to key {key}. That took {took}.")
         }
-        (Some(_), _) => format!("Client 1 has **deleted** key {key}. That took {took}."),
+        (Some(_), _) => format!("Client {client} has **deleted** key {key}. That took {took}."),
         (None, _) if reply.outcome == Some(OperationOutcome::Unknown) && operation.is_write() => {
-            format!("Client 1 got **no answer** in {took}. Key {key} may or may not have changed.")
+            format!(
+                "Client {client} got **no answer** in {took}. Key {key} may or may not have changed."
+            )
         }
-        (None, _) => format!("Client 1 **could not** {request}, and gave up after {took}."),
+        (None, _) => format!("Client {client} **could not** {request}, and gave up after {took}."),
     };
     Sentence::new(
         Topic::Answer,

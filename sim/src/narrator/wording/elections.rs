@@ -1,20 +1,23 @@
 //! The sentences of an election, and of what it does to the old leader and to the logs.
 
 use super::Sentence;
+use crate::narrator::Deviation;
 use crate::narrator::step::{ElectionStep, TakeoverStep};
 use crate::narrator::topic::Topic;
-use crate::stage::{NoVote, Subject, Which};
+use crate::stage::{Mismatch, NoVote, Subject, Which};
 use shardscope_core::id::{NodeId, ShardId};
+use shardscope_core::raft::types::Entry;
 
 pub(super) fn election(shard: ShardId, step: &ElectionStep) -> Sentence {
     match *step {
         ElectionStep::Silence(nodes) => Sentence::new(
             Topic::Silence,
             format!("With **no heartbeat** in {shard}, {} to time out.", nodes.and("begins", "begin")),
-            "A follower cannot tell a dead leader from a slow one. It waits for the leader's lease to expire, and \
-             then for a random time, so that one follower is usually first. Until then, writes wait.",
+            "A follower cannot tell a dead leader from a slow one. It waits for a random time, so that one follower \
+             is usually first. OpenRaft adds the leader's lease to that time. Until then, writes wait.",
         )
         .with_names(("Config::election_timeout_min", "Config::election_timeout_min"), "raft-election-timeout-ticks")
+        .depends_on(Deviation::Lease)
         .shows(Subject::Log(shard)),
         ElectionStep::Held(nodes) => Sentence::new(
             Topic::Held,
@@ -33,10 +36,11 @@ pub(super) fn election(shard: ShardId, step: &ElectionStep) -> Sentence {
         ElectionStep::PreVote(node) => Sentence::new(
             Topic::PreVote,
             format!("{node} **times out**, and asks whether the others would elect it."),
-            "This is a pre-vote, and changes no term. A replica says no if it has a newer log, or has heard from \
-             a leader recently.",
+            "This is a pre-vote, an extension of Raft, and changes no term. A replica says no if it has a newer log, \
+             or has heard from a leader recently.",
         )
         .in_tikv("MsgRequestPreVote")
+        .depends_on(Deviation::PreVote)
         .shows_in_flight(Subject::Log(shard))
         .on([node]),
         ElectionStep::Campaign { node, term } => Sentence::new(
@@ -56,6 +60,7 @@ pub(super) fn election(shard: ShardId, step: &ElectionStep) -> Sentence {
             "Each voter has one vote in a term, so this term has no leader. A candidate must time out again, and \
              start the next one.",
         )
+        .depends_on(Deviation::OneLeader)
         .shows(nodes.iter().last().map_or(Subject::Log(shard), |node| Subject::Votes(shard, node)))
         .decisive(),
         ElectionStep::Won(node) => Sentence::new(
@@ -65,6 +70,7 @@ pub(super) fn election(shard: ShardId, step: &ElectionStep) -> Sentence {
              when they retry.",
         )
         .in_tikv("become_leader")
+        .depends_on(Deviation::EmptyEntry)
         .shows(Subject::Votes(shard, node))
         .on([node])
         .decisive(),
@@ -79,24 +85,33 @@ fn vote(voter: NodeId, candidate: NodeId, refusal: Option<NoVote>) -> Sentence {
             format!("{voter} does **not vote** for {candidate}, because {}.", why.words()[0])
         }
     };
-    let more = match refusal {
+    let (more, deviation) = match refusal {
         None
         | Some(NoVote::VotedFor(_) | NoVote::IsCandidate | NoVote::LaterTerm | NoVote::NotAsked) => {
-            "A replica votes once in a term, and saves that vote on disk before it answers."
+            ("A replica votes once in a term, and saves that vote on disk before it answers.", None)
         }
-        Some(NoVote::Adopted(_)) => {
-            "In OpenRaft, a node that learns of a vote in a newer term from an answer stores that vote as its own."
-        }
-        Some(NoVote::NewerLog) => {
-            "The log whose last entry has the higher term is newer. If the terms are equal, the longer one is."
-        }
-        Some(NoVote::Leads | NoVote::HearsLeader | NoVote::AwaitsLeader) => {
-            "For one election timeout after its leader's last message, a replica votes for no other node. \
-             That promise is the leader's lease."
-        }
+        Some(NoVote::Adopted(_)) => (
+            "In OpenRaft, a node that learns of a vote in a newer term from an answer stores that vote as its own.",
+            Some(Deviation::StoredVote),
+        ),
+        Some(NoVote::SameTerm) => (
+            "In OpenRaft, a node can vote only as it enters a term. In the Raft paper, it would still have its vote.",
+            Some(Deviation::StoredVote),
+        ),
+        Some(NoVote::NewerLog) => (
+            "The log whose last entry has the higher term is newer. If the terms are equal, the longer one is. In \
+             OpenRaft, a voter that refuses keeps its own term.",
+            Some(Deviation::RefusalTerm),
+        ),
+        Some(NoVote::Leads | NoVote::HearsLeader | NoVote::AwaitsLeader) => (
+            "In OpenRaft, a replica votes for no other node for one election timeout after its leader's last \
+             message. That promise is the leader's lease.",
+            Some(Deviation::Lease),
+        ),
     };
     Sentence::new(Topic::Vote, say, more)
         .with_names(("Raft::vote", "Raft::vote"), "MsgRequestVoteResponse")
+        .depends_on(deviation)
         .on([voter])
 }
 
@@ -109,6 +124,24 @@ fn not_won(node: NodeId, shard: ShardId, is_held: bool) -> Sentence {
     Sentence::new(Topic::NotWon, say, more).shows(Subject::Votes(shard, node)).decisive()
 }
 
+fn mismatch(shard: ShardId, Mismatch { node, index, has_other, .. }: Mismatch) -> Sentence {
+    let text = match has_other {
+        true => {
+            format!("{node} **refuses** the new entries: its entry {index} has **another term**.")
+        }
+        false => format!("{node} **refuses** the new entries, because it **lacks** entry {index}."),
+    };
+    let more = "Each AppendEntries names the entry before the new ones. A follower accepts only if it has that entry, \
+                with the same term. Then both logs are equal up to there. After a refusal, the leader lowers \
+                nextIndex, and tries again.";
+    Sentence::new(Topic::Mismatch, text, more)
+        .with_names(("Raft::append_entries", "Raft::append_entries"), "MsgAppendResponse")
+        .depends_on(Deviation::NextIndex)
+        .shows(Subject::Log(shard))
+        .on([node])
+        .decisive()
+}
+
 pub(super) fn takeover(shard: ShardId, step: &TakeoverStep) -> Sentence {
     match *step {
         TakeoverStep::SteppedDown(node) => Sentence::new(
@@ -118,6 +151,7 @@ pub(super) fn takeover(shard: ShardId, step: &TakeoverStep) -> Sentence {
              other node.",
         )
         .in_tikv("check_quorum")
+        .depends_on(Deviation::StepDown)
         .shows(Subject::Log(shard))
         .on([node]),
         TakeoverStep::LeaseEnded(node) => Sentence::new(
@@ -126,15 +160,18 @@ pub(super) fn takeover(shard: ShardId, step: &TakeoverStep) -> Sentence {
             "In OpenRaft, a leader takes writes only during its lease. In the Raft paper, it would append the entry, \
              but could not commit it either.",
         )
+        .depends_on(Deviation::LeasedWrites)
         .shows(Subject::Log(shard))
         .on([node])
         .decisive(),
         TakeoverStep::Deposed(node, term) => Sentence::new(
             Topic::Deposed,
             format!("{node} learns of term {term}, and is **no longer the leader**."),
-            "A node that sees a higher term must assume that it has missed an election.",
+            "A higher term shows that it has missed an election. In the Raft paper, every message passes its term on. \
+             In OpenRaft, a request for a vote does so only if it is granted.",
         )
         .in_tikv("become_follower")
+        .depends_on(Deviation::RefusalTerm)
         .shows(Subject::Log(shard))
         .on([node]),
         TakeoverStep::OldEntry { ref entry, flushed, voters } => Sentence {
@@ -154,25 +191,31 @@ pub(super) fn takeover(shard: ShardId, step: &TakeoverStep) -> Sentence {
             "A leader commits by counting only entries of its own term. So it appends one at once, even if no client \
              writes.",
         )
+        .depends_on(Deviation::EmptyEntry)
         .shows(Subject::Entry(shard, Which::At(index)))
         .on([node]),
-        TakeoverStep::Overwritten(node, ref entry, had_majority) => Sentence {
-            entries: vec![entry.clone()],
-            ..Sentence::new(
-                Topic::Repaired,
-                format!(
-                    "{node} **replaces** its entry {} of term {}{}.",
-                    entry.log_id.index,
-                    entry.log_id.leader_id.term,
-                    if had_majority { ", although **a majority had it**" } else { " with that of the leader" },
-                ),
-                "The leader finds the last entry that both logs share. The follower deletes what it has after that, \
-                 and takes the leader's entries.",
-            )
-            .with_names(("RaftLogStorage::truncate_after", "RaftLogStorage::truncate_after"), "")
-            .shows(Subject::Divergence(shard, node))
-            .on([node])
-            .decisive()
-        },
+        TakeoverStep::Mismatch(step) => mismatch(shard, step),
+        TakeoverStep::Overwritten(node, ref entry, had_majority) => overwritten(shard, node, entry, had_majority),
+    }
+}
+
+fn overwritten(shard: ShardId, node: NodeId, entry: &Entry, had_majority: bool) -> Sentence {
+    Sentence {
+        entries: vec![entry.clone()],
+        ..Sentence::new(
+            Topic::Repaired,
+            format!(
+                "{node} **replaces** its entry {} of term {}{}.",
+                entry.log_id.index,
+                entry.log_id.leader_id.term,
+                if had_majority { ", although **a majority had it**" } else { " with that of the leader" },
+            ),
+            "The leader finds the last entry that both logs share. The follower deletes what it has after that, \
+             and takes the leader's entries.",
+        )
+        .with_names(("RaftLogStorage::truncate_after", "RaftLogStorage::truncate_after"), "")
+        .shows(Subject::Divergence(shard, node))
+        .on([node])
+        .decisive()
     }
 }

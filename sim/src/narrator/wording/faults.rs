@@ -1,6 +1,7 @@
 //! The sentences of faults and setbacks, and the background of scenarios.
 
 use super::{Sentence, clients};
+use crate::narrator::Deviation;
 use crate::narrator::nodes::Nodes;
 use crate::narrator::step::{Background, DropStep, Flight, Setback};
 use crate::narrator::topic::Topic;
@@ -123,10 +124,11 @@ pub(super) fn background(step: Background) -> Sentence {
         Background::Isolated(node) => Sentence::new(
             Topic::Isolated,
             format!("**{node} is cut off** from the other nodes. Clients can still reach it."),
-            "A node that is cut off commits nothing. A leader may believe that it leads until its lease expires, \
-             and with lease reads it keeps answering reads for that long.",
+            "A node that is cut off commits nothing. A leader can still believe that it leads, however long that \
+             lasts. Its lease only limits how long it takes writes and answers lease reads.",
         )
         .in_tikv("leader lease")
+        .depends_on(Deviation::StepDown)
         .shows(voters)
         .on([node]),
         Background::Separated(first, others, sides) => Sentence::new(
@@ -160,7 +162,7 @@ pub(super) fn background(step: Background) -> Sentence {
         .with_names(("raft.get_read_linearizer(ReadPolicy::LeaseRead)", "get_read_linearizer"), "LeaseRead")
         .shows(Subject::Clocks(PhasePlan::PARENT))
         .on(nodes.iter()),
-        Background::Written(client, exchange) => clients::written(client, exchange),
+        Background::Written(exchange) => clients::written(exchange),
         Background::Rerouted(reroute) => clients::reroute(reroute),
         Background::Compacted(shard, node) => Sentence::new(
             Topic::Compacted,

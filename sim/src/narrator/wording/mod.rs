@@ -10,6 +10,7 @@ mod serving;
 
 use std::time::Duration;
 
+use super::Deviation;
 use super::nodes::Nodes;
 use super::step::Step;
 use super::topic::Topic;
@@ -42,6 +43,7 @@ pub(super) struct Sentence {
     pub(super) hold: Hold,
     /// Whether a person who holds the timers may want to act at this very moment.
     pub(super) is_decisive: bool,
+    pub(super) deviation: Option<Deviation>,
 }
 
 /// When the picture of a sentence is clearest. The page shows the sentence, plays up to there, and then holds.
@@ -65,6 +67,7 @@ impl Sentence {
             entries: Vec::new(),
             hold: Hold::After(Duration::ZERO),
             is_decisive: false,
+            deviation: None,
         }
     }
 
@@ -99,6 +102,10 @@ impl Sentence {
 
     fn shows(self, subject: Subject) -> Self {
         Self { subject: Some(subject), ..self }
+    }
+
+    fn depends_on(self, deviation: impl Into<Option<Deviation>>) -> Self {
+        Self { deviation: deviation.into(), ..self }
     }
 
     fn decisive(self) -> Self {

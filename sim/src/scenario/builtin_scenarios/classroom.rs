@@ -21,7 +21,7 @@ pub(super) const CLASSROOM: Scenario = Scenario {
     },
     stops: lesson_stops![
         Both "ending": Cue::Command(&Command::HoldTimers) => Own(
-            "Five voters, led by n1. Their **timers are held**, so you decide.",
+            "All **timers are held**, so you decide who starts an election.",
             "A node's switch crashes it. The handle between two nodes builds a wall. A click on a follower's ring \
              makes it time out, and start an election. Each message carries one entry, as in the Raft paper's \
              figure 8.",

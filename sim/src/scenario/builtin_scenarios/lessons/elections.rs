@@ -132,19 +132,19 @@ pub(super) const VOTE: Lesson = Lesson {
                 "Terms number the elections. A replica stores its term, and whom it has voted for in that term.",
             ),
             Both "elected": Step(S::Election(_, ElectionStep::Won(N1))) => Reworded(
-                "n3 is cut off during an election. **n2 votes for n1**, which wins term 8.",
-                "n2 has handed its leadership over, as before a planned restart. n3 knows nothing of term 8.",
+                "n3 is cut off during an election. **n2 votes for n1**, which wins term 3.",
+                "n2 has handed its leadership over, as before a planned restart. n3 knows nothing of term 3.",
             ),
             Both "restart": Event(E::ReplicaStarted { .. }) => Own(
                 "**n2 restarts**, and now reaches only n3. Then n3 times out.",
-                "n2 went down before the first entry of n1 arrived. So only its vote can remind it of term 8.",
+                "n2 went down before the first entry of n1 arrived. So only its vote can remind it of term 3.",
             ),
             With "second": Step(S::Election(_, ElectionStep::Vote { refusal: Some(NoVote::VotedFor(N1)), .. })) => Reworded(
-                "n3 asks in term 8 too. n2 **refuses**, because it has voted for n1.",
+                "n3 asks in term 3 too. n2 **refuses**, because it has voted for n1.",
                 "It had flushed that vote to its disk before it answered n1.",
             ),
             Without "second": Step(S::Election(_, ElectionStep::Won(N3))) => Reworded(
-                "n2 has forgotten its vote, and votes again. Term 8 has **two leaders**.",
+                "n2 has forgotten its vote, and votes again. Term 3 has **two leaders**.",
                 "Both have two of three votes, because n2 counts twice.",
             ),
             With "waits": Command(C::Write { .. }) => Own(
@@ -157,7 +157,7 @@ pub(super) const VOTE: Lesson = Lesson {
             ),
             With "retry": Event(E::Completed { .. }) => Own(
                 "n2 restarts on the side of n1, and the write **succeeds** there.",
-                "n1 is the only leader of term 8.",
+                "n1 is the only leader of term 3.",
             ),
             Without "read": Command(C::Read { .. }) => Own(
                 "n2 restarts on the side of n1, and follows it. The client **reads** there.",
@@ -168,7 +168,7 @@ pub(super) const VOTE: Lesson = Lesson {
                  at most one leader.",
             ),
             Without "ending": Command(C::Load { .. }) => Verdict(
-                "n1 and n3 both lead term 8. One has 10 for key 3, and the other 20.",
+                "n1 and n3 both lead term 3. One has 10 for key 3, and the other 20.",
             ),
         ],
         ..COMMON
@@ -182,7 +182,7 @@ pub(super) const VOTE: Lesson = Lesson {
     predictions: &[Prediction {
         variant: Variant::Both,
         stops: ("restart", "second"),
-        question: "n3 asks n2 for its vote in term 8. Who leads then?",
+        question: "n3 asks n2 for its vote in term 3. Who leads then?",
         guesses: &[
             trap(
                 "Only n3",
@@ -237,7 +237,8 @@ pub(super) const PRE_VOTE: Lesson = Lesson {
             ),
             Without "back": Command(C::Heal) => Own(
                 "n3 is back, with a **higher term** than the leader.",
-                "A node that sees a higher term must assume that it has missed an election.",
+                "Its reply to the next heartbeat will name that term. A leader that learns of a higher term has \
+                 missed an election.",
             ),
             Without "deposed": Event(E::RoleChanged { node: N1, .. }) => Own(
                 "n1 sees that term, and **steps down**. Now no node leads.",

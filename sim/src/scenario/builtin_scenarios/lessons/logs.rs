@@ -7,7 +7,7 @@ use crate::command::Command as C;
 use crate::narrator::Claim::{KeepsEntry, Leaders, NoAnswer, Reads};
 use crate::narrator::Cue::{Command, Event, Step};
 use crate::narrator::Words::{Continued, Own, Reworded, Verdict};
-use crate::narrator::step::{ElectionStep, Step as S, TakeoverStep, WriteStep};
+use crate::narrator::step::{ElectionStep, Step as S, TakeoverStep};
 use crate::narrator::{Prediction, Topic, Variant};
 use crate::options::Options;
 use crate::stage::NoVote;
@@ -103,69 +103,61 @@ pub(super) const LOG_CHECK: Lesson = Lesson {
     explains: &[Topic::NotWon, Topic::Held],
 };
 
+/// Part (b) of figure 8 in the Raft paper.
+const FIGURE_8: [&str; 5] = [
+    "n1 log 1:3=10 2:3=20 commit 1",
+    "n2 log 1 2 commit 1",
+    "n3 log 1 vote n5 commit 1",
+    "n4 log 1 vote n5 commit 1",
+    "n5 log 1 3 vote n5 commit 1",
+];
+
 /// Figure 8 of the Raft paper.
 pub(super) const OLD_TERM: Lesson = Lesson {
     scenario: Scenario {
         name: "why-old-term",
         title: "Figure 8: is an entry safe once a majority has it?",
         about: "Not if it is from an older term. A later leader can still overwrite it, as in figure 8 of the Raft paper.",
-        script: "hold_timers\n\
-                 after 100 ms write 3 10\n\
-                 after 100 ms separate groups=n1,n2/n3,n4,n5\n\
-                 write 3 20\n\
-                 after 20 ms crash n1\n\
-                 cut_off n1 from=clients\n\
-                 cut_off n2 from=clients\n\
-                 cut_off n3 from=clients\n\
-                 cut_off n4 from=clients\n\
-                 cut_off n5 from=clients\n\
-                 after 2300 ms elect shard_a n5\n\
-                 when role_changed on n5 wait 1 us\n\
-                 when role_changed on n5 after 1500 us isolate n5\n\
-                 after 3 ms crash n5\n\
-                 heal_node n3\n\
-                 heal_node n5\n\
+        script: "after 10 ms hold_timers\n\
+                 after 10 ms crash n5\n\
                  separate groups=n1,n2,n3/n4,n5\n\
-                 after 100 ms restart n1\n\
-                 after 1200 ms elect shard_a n1 # n3 has voted in this term\n\
+                 hold n1 n3 kind=append\n\
                  after 100 ms elect shard_a n1\n\
-                 when role_changed on n1 wait 1 us\n\
-                 when role_changed on n1 after 3 ms delay_message append n1 n3 by_ns=1us # waits for a probe of n3's log\n\
-                 after 3 ms delay_message append n1 n3 by_ns=1us # for another one\n\
-                 after 3 ms delay_message append n1 n3 by_ns=1us # for the old entry\n\
-                 after 3 ms delay_message append n1 n3 by_ns=1us # and for the empty one\n\
-                 separate groups=n1,n2/n3,n4,n5\n\
-                 after 10 ms reconnect n1 to=clients\n\
-                 delay_message write c1 n1 by_ns=1us # waits for the client's retry\n\
-                 after 20 ms crash n1\n\
+                 after 30 ms release_message append n1 n3 # n3 lacks the entry before it\n\
+                 after 20 ms release_message append n1 n3 # entry 1\n\
+                 after 20 ms release_message append n1 n3 # entry 2\n\
+                 after 20 ms write 3 20\n\
+                 after 40 ms crash n1\n\
+                 cut n1 n3 # loses entry 3\n\
                  heal\n\
                  restart n5\n\
-                 after 2200 ms elect shard_a n5 # n3 has voted in this term\n\
+                 after 1400 ms elect shard_a n5 # n3 has voted in this term\n\
                  after 100 ms elect shard_a n5\n\
                  after 2 s read 3\n\
                  after 1 s load off",
-        // n1 must not step down before the client finds it.
-        options: || Options { election_timeout_ms: (1_100, 2_200), ..one_entry_at_a_time() },
+        options: || Options {
+            given: FIGURE_8.map(|line| line.parse().expect("a test runs each lesson")).into(),
+            ..one_entry_at_a_time()
+        },
         stops: lesson_stops![
-            Both "first": Event(E::Completed { .. }) => FIRST_WRITE,
-            Both "minority": Step(S::Write(.., WriteStep::Minority { .. })) => Reworded(
-                "The client writes **20**, but only n1 and n2 get the entry.",
-                "Two of five is not a majority, so the client waits. The entry is number 8, from term 6.",
+            Both "minority": Command(C::HoldTimers) => Own(
+                "In term 2, n1 has copied a client's write of **20** only to n2.",
+                "Each column is a log, and each entry begins with its term. Two of five is not a majority, so the \
+                 client has got no answer. Key 3 still has the 10 of entry 1.",
             ),
-            Both "rival": Step(S::Election(_, ElectionStep::Won(N5))) => Reworded(
-                "n1 crashes. **n5** wins term 7, and appends an **empty entry** as number 8.",
-                "Every new leader appends an entry of its own term at once. This lesson shows why. n3 and n4 have \
-                 voted for n5, because they lack the 20 too.",
+            Both "rival": Command(C::Hold(_)) => Own(
+                "**n5** has won term 3, appended its own entry 2, and crashed.",
+                "n3 and n4 voted for n5, because they lack the 20 too. This is part (b) of the figure.",
             ),
             Both "back": Step(S::Election(_, ElectionStep::Won(N1))) => Reworded(
-                "n5 crashes before it copies that entry. **n1** is back, and wins term 8.",
-                "n1 appends its own empty entry as number 9. It sends the followers their missing entries, one \
-                 at a time.",
+                "**n1** wins term 4, and appends an **empty entry** as number 3.",
+                "Every new leader appends an entry of its own term at once. This lesson shows why. n1 sends the \
+                 followers their missing entries, one at a time.",
             ),
             Both "majority": Step(S::Takeover(_, TakeoverStep::OldEntry { .. })) => Reworded(
                 "**Three of five** have the 20 now. But it is from an **older term**.",
-                "n1 has copied its old entry 8 to n3. The network splits again before n3 gets entry 9, the one of \
-                 the current term.",
+                "n1 has copied its old entry 2 to n3. Entry 3, the one of the current term, will not arrive there. \
+                 This is part (c) of the figure, except that n2 has entry 3 too.",
             ),
             With "waits": Event(E::MessageDelivered { to: Endpoint::Node(N1), kind: MessageKind::Write, .. }) => Continued(
                 "The client retries, and must **wait**: n1 does not count those copies.",
@@ -177,14 +169,14 @@ pub(super) const OLD_TERM: Lesson = Lesson {
                 "OpenRaft itself has not committed the entry. Only the layer around it has counted the copies.",
             ),
             Both "elected": Step(S::Election(_, ElectionStep::Won(N5))) => Reworded(
-                "n1 crashes. **n5** wins, because term 7 is newer than term 6.",
+                "n1 crashes. **n5** wins, because term 3 is newer than term 2.",
                 "Voters compare the terms of the last entries. So n3 votes for n5, although it has the 20. With \
-                 entry 9 of term 8, it would refuse, as n2 does.",
+                 entry 3 of term 4, it would refuse, as n2 does.",
             ),
             Both "overwritten": Step(S::Takeover(_, TakeoverStep::Overwritten(..))) => Reworded(
-                "n5 repairs the logs. Its entry 8 **overwrites the 20**.",
-                "The leader finds the last entry that both logs share, here number 7. The follower deletes what it \
-                 has after that, and takes the leader's entries.",
+                "n5 repairs the logs. Its entry 2 **overwrites the 20**.",
+                "The leader finds the last entry that both logs share, here number 1. The follower deletes what it \
+                 has after that, and takes the leader's entries. This is part (d) of the figure.",
             ),
             With "retry": Event(E::Completed { .. }) => Own(
                 "The client has no answer yet, so it **retries**, and n5 commits the 20.",
@@ -195,7 +187,7 @@ pub(super) const OLD_TERM: Lesson = Lesson {
                  majority has one of the leader's own term at or after it. That is what the empty entry is for.",
             ),
             Without "ending": Command(C::Load { .. }) => Verdict(
-                "Three of five had the 20, but from term 6. A node with an entry of term 7 could still win, and did.",
+                "Three of five had the 20, but from term 2. A node with an entry of term 3 could still win, and did.",
             ),
         ],
         ..COMMON
@@ -210,7 +202,7 @@ pub(super) const OLD_TERM: Lesson = Lesson {
         Prediction {
             variant: Variant::With,
             stops: ("majority", "overwritten"),
-            question: "n1 will crash before n3 gets entry 9, and n5 returns. What happens to the 20?",
+            question: "n1 will crash before n3 gets entry 3, and n5 returns. What happens to the 20?",
             guesses: &[
                 trap(
                     "It is safe",
@@ -220,7 +212,7 @@ pub(super) const OLD_TERM: Lesson = Lesson {
                 guess(
                     "It is overwritten",
                     KeepsEntry(20, false),
-                    "Voters compare last terms, and n5 ends with term 7, n3 only with term 6.",
+                    "Voters compare last terms, and n5 ends with term 3, n3 only with term 2.",
                     "",
                 ),
                 trap(
@@ -233,7 +225,7 @@ pub(super) const OLD_TERM: Lesson = Lesson {
         Prediction {
             variant: Variant::Without,
             stops: ("majority", "ending"),
-            question: "The client retries. n1 crashes before n3 gets entry 9. What is read later?",
+            question: "The client retries. n1 crashes before n3 gets entry 3. What is read later?",
             guesses: &[
                 trap(
                     "20",
@@ -257,6 +249,7 @@ pub(super) const OLD_TERM: Lesson = Lesson {
     explains: &[
         Topic::OldEntry,
         Topic::FirstCommit,
+        Topic::Mismatch,
         Topic::Repaired,
         Topic::Diverged,
         Topic::Overwritten,

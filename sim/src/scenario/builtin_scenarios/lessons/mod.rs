@@ -18,8 +18,8 @@ mod writes;
 use super::Scenario;
 use super::classroom::CLASSROOM;
 use crate::narrator::{
-    Claim, Commentary, Ending, Guess, LessonView, Measurements, Narrator, Prediction, RuleView,
-    SwitchView, Topic, Variant, Words,
+    Claim, Commentary, Deviation, Ending, Guess, LessonView, Measurements, Narrator, Prediction,
+    RuleView, SwitchView, Topic, Variant, Words,
 };
 use crate::options::Options;
 use crate::stage::Exchange;
@@ -48,6 +48,15 @@ pub const LESSONS: &[Lesson] = &[
     keys::INCREASING_KEYS,
     replicas::MORE_REPLICAS,
     sites::DATA_CENTRES,
+];
+
+/// The stops whose own words depend on a difference from the Raft paper: lesson, stop and difference.
+const DEVIATIONS: [(&str, &str, Deviation); 5] = [
+    ("why-pre-vote", "asks", Deviation::PreVote),
+    ("why-pre-vote", "back", Deviation::RefusalTerm),
+    ("why-pre-vote", "deposed", Deviation::RefusalTerm),
+    ("why-random", "crash", Deviation::Lease),
+    ("why-vote", "ending", Deviation::OneLeader),
 ];
 
 /// Ends the name of a lesson in the link to its run without the rule.
@@ -180,9 +189,10 @@ impl Lesson {
         })
     }
 
-    /// Whether the run is a lesson or the classroom, or lacks the rule of a lesson.
+    /// Whether the run is a lesson or the classroom, has given logs, or lacks the rule of a lesson.
     pub(crate) fn applies_to(options: &Options) -> bool {
         options.scenario == CLASSROOM.name
+            || !options.given.is_empty()
             || Self::named(&options.scenario).is_some()
             || Self::rule_off(options).is_some()
     }
@@ -194,6 +204,9 @@ impl Lesson {
         commentary.lesson_switch = lesson.and_then(|it| it.switch_view(Self::variant_of(options)));
         commentary.rule_off = Self::rule_off(options).map(|rule| rule.label);
         for step in &mut commentary.steps {
+            let own =
+                DEVIATIONS.iter().find(|it| (it.0, it.1) == (&options.scenario, &step.caption.id));
+            step.deviation = own.map(|it| it.2).or(step.deviation);
             let mut others = LESSONS.iter().filter(|it| it.scenario.name != options.scenario);
             step.why = others
                 .find(|it| it.explains.iter().any(|topic| topic.name() == step.topic))

@@ -14,7 +14,7 @@ use shardscope_core::traffic::Endpoint;
 pub(super) const ROUTE: Lesson = Lesson {
     scenario: Scenario {
         name: "why-route",
-        title: "Why does a request name an epoch?",
+        title: "Why does a shard check that it has the key?",
         about: "Otherwise a client that missed a split finds its key empty.",
         script: "after 100 ms write 3 10\n\
                  after 100 ms split shard_a 3\n\
@@ -29,12 +29,12 @@ pub(super) const ROUTE: Lesson = Lesson {
             ),
             Both "read": Command(C::Read { .. }) => Own(
                 "The client has **missed the split**, and asks shard_a for key 3.",
-                "A client caches which shard has which keys. Its request names the epoch of that route, which is \
-                 still 1.",
+                "A client caches which shard has which keys. That is its route, and it is now out of date.",
             ),
             With "refused": Event(E::MessageSent { to: Endpoint::Client(_), .. }) => Own(
-                "The request names epoch 1, but shard_a is in epoch 2. n1 **refuses** it.",
-                "The refusal contains the new ranges of both shards.",
+                "Key 3 is no longer in the range of shard_a, so n1 **refuses** the read.",
+                "The refusal contains the new ranges of both shards. Their epoch, now 2, tells the client that they \
+                 are newer than its route.",
             ),
             With "retry": Event(E::RouteRepaired { .. }) => Own(
                 "The client **corrects its route**, and asks shard_b.",
@@ -45,7 +45,7 @@ pub(super) const ROUTE: Lesson = Lesson {
                 "A key that has moved away looks the same as one that was never written.",
             ),
             With "ending": Command(C::Load { .. }) => Verdict(
-                "The epoch showed that the route was out of date. So a split need not notify any client.",
+                "A shard answers only for the keys in its range. So a split need not notify any client.",
             ),
             Without "ending": Command(C::Load { .. }) => Verdict(
                 "The 10 is safe in shard_b. But the client asked shard_a, and nothing told it that its route was out \
@@ -55,7 +55,7 @@ pub(super) const ROUTE: Lesson = Lesson {
         ..COMMON
     },
     rule: Some(Rule {
-        label: "Check the epoch of a read",
+        label: "Check the range of a read",
         switch: Switch::Plant(Plant::EpochCheckedOnlyForWrites),
         instead: "The node reads the key in the shard that the client names, and checks neither that shard's epoch \
                   nor its range.",
@@ -69,14 +69,14 @@ pub(super) const ROUTE: Lesson = Lesson {
             guess(
                 "10",
                 Reads(Some(10)),
-                "shard_a refused the old epoch, and named the shard that has key 3.",
+                "shard_a refused a key outside its range, and named the shard that has it.",
                 "shard_a answered for a key that it no longer has.",
             ),
             guess(
                 "Nothing: the key looks empty",
                 Reads(None),
                 "shard_a no longer has key 3, and answered all the same.",
-                "shard_a refused the old epoch, and the client asked shard_b.",
+                "shard_a refused a key outside its range, and the client asked shard_b.",
             ),
             trap(
                 "No answer",
@@ -91,7 +91,7 @@ pub(super) const ROUTE: Lesson = Lesson {
 pub(super) const EPOCH: Lesson = Lesson {
     scenario: Scenario {
         name: "why-epoch",
-        title: "Why check the epoch again when a write is applied?",
+        title: "Why check the range again when a write is applied?",
         about: "Otherwise a write just after a split lands in the wrong shard.",
         script: "after 100 ms write 3 10\n\
                  after 100 ms split shard_a 3\n\
@@ -108,16 +108,16 @@ pub(super) const EPOCH: Lesson = Lesson {
             Both "first": Event(E::Completed { .. }) => FIRST_WRITE,
             Both "split": Command(C::Write { .. }) => Own(
                 "A **split** is in the log, but not applied yet, when the client writes 20.",
-                "The split will give keys 3 and 4 to a new shard, and raise the epoch, the version of the range. An \
-                 entry always waits before it is applied. Here it waits longer, so that one can see it.",
+                "The split will give keys 3 and 4 to a new shard. An entry always waits before it is applied. \
+                 Here it waits longer, so that one can see it.",
             ),
             Both "behind": Step(S::Write(.., WriteStep::Majority { .. })) => Own(
                 "The write passes the first check, and enters the log **after the split**.",
-                "When the request arrived, the shard still had key 3, and the same epoch as the client.",
+                "When the request arrived, the shard still had key 3.",
             ),
             With "refused": Command(C::ReleaseApply { node: N3, .. }) => Own(
                 "The split takes key 3 away. So shard_a **refuses** the write that follows.",
-                "The write was sent for epoch 1, and is applied in epoch 2. Every replica makes the same decision.",
+                "When the write is applied, its key is outside the range. Every replica makes the same decision.",
             ),
             Without "applied": Command(C::ReleaseApply { node: N3, .. }) => Own(
                 "The split takes key 3 away, but shard_a **applies** the write that follows.",
@@ -143,7 +143,7 @@ pub(super) const EPOCH: Lesson = Lesson {
         ..COMMON
     },
     rule: Some(Rule {
-        label: "Check the epoch at apply",
+        label: "Check the range at apply",
         switch: Switch::Plant(Plant::NoEpochCheckAtApply),
         instead: "The epoch and the range are checked only when the request arrives.",
     }),
