@@ -158,14 +158,15 @@ impl Cluster {
 
     fn elect(&self, shard: ShardId, node: NodeId, pre_vote: bool) -> Result<(), CommandError> {
         self.check_not_absorbed(shard)?;
-        let lease = Duration::from_millis(self.options.election_timeout_ms.1);
+        let lease_ms = self.options.election_timeout_ms.1;
+        let lease = Duration::from_millis(lease_ms);
         let hears_leader = self.running_replica(node, shard).is_some_and(|it| {
             it.raft.is_some_and(|it| it.role == Role::Follower && it.leader.is_some())
                 && it.since_leader_message.is_some_and(|silence| silence < lease)
         });
         if pre_vote && hears_leader {
             return not_now(format!(
-                "{node} has heard from its leader within the lease, so OpenRaft holds no pre-vote: cut it off first"
+                "{node} has heard from its leader within the lease, so OpenRaft holds no pre-vote: cut it off, and wait {lease_ms} ms"
             ));
         }
         self.running_node(node)?.elect(shard, pre_vote).map_err(|why| refusal(why, shard, node))

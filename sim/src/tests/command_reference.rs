@@ -19,6 +19,7 @@ fn before(example: &str) -> &'static str {
         "release_message" => "hold n1 n2\nwrite 17 4",
         "merge" => "split shard_a 101\nwait 1 s",
         "restore_disk" | "restore_placement" => "back_up\nwrite 17 4\nwait 1 s",
+        "pre_vote" => "isolate n3\nwait 2 s",
         "heal" => "cut n1 n2",
         _ => examples
             .find(|other| command_of(other).inverse() == Some(command.clone()))

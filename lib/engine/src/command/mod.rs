@@ -423,7 +423,9 @@ commands! {
             "moves shard_a to n1, n2 and n4, with a learner on n5";
         "transfer_leader": TransferLeader { shard, node } => "transfer_leader shard_a n2", "transfers the leadership of shard_a to n2";
         "elect": Elect { shard, node } => "elect shard_a n3", "makes n3 start an election now, without a pre-vote";
-        "pre_vote": PreVote { shard, node } => "pre_vote shard_a n3", "makes n3 hold a pre-vote now, and an election if it could win";
+        "pre_vote": PreVote { shard, node } =>
+            "pre_vote shard_a n3",
+            "makes n3 hold a pre-vote now, and an election if it could win; refused while n3 hears from its leader";
     }
     CLIENTS {
         "write": Write { key, value } => "write 17 4", "client 1 writes 4 to key 17";
