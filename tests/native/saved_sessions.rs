@@ -176,6 +176,20 @@ fn an_edited_command_counts_although_the_branches_have_the_old_one() {
 }
 
 #[test]
+fn an_edited_command_counts_although_its_script_has_the_old_one() {
+    let script = Script::parse("after 5 ms crash n4\nwait 5 ms").expect("it is valid");
+    let mut session = Session::new(&Options::seeded(7)).expect("it is valid");
+    session.run_script(script).expect("there is room");
+    advance_to(&mut session, SeekTarget::Time(10 * MS));
+    let edited = share(&mut session).replacen("\"crash\",\"node\":4", "\"crash\",\"node\":2", 1);
+    let commands = Recording::from_text(&edited).expect("it is valid").commands;
+    assert_ne!(commands, session.recording().commands);
+    let (mut opened, _) = Session::from_text(&edited).expect("it is valid");
+    advance_to(&mut opened, SeekTarget::Time(10 * MS));
+    assert_eq!(opened.run().simulation().recording().commands, commands);
+}
+
+#[test]
 fn no_number_in_a_session_causes_a_panic() {
     let mut session = classroom();
     assert!(submit(&mut session, "crash n4"));

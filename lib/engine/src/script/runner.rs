@@ -383,6 +383,30 @@ fn missing_phase(step: &ScriptStep, simulation: &impl SimulatedCluster) -> Optio
     (next < wanted && !simulation.is_in_phase()).then_some(next)
 }
 
+impl Script {
+    /// Whether a run of this script can give this command. The run chooses messages, the nodes that have roles, and the
+    /// phases that the script leaves out.
+    pub(crate) fn can_give(&self, given: &Command) -> bool {
+        let has_roles = self.steps.iter().any(|step| step.cast.is_some());
+        let without_choices = |command: &Command| {
+            let mut command = command.clone();
+            if let Some(id) = command.message_mut() {
+                *id = 0;
+            }
+            if let Some(node) = command.node_mut().filter(|_| has_roles) {
+                *node = ROLE_ONLY;
+            }
+            command
+        };
+        let given = without_choices(given);
+        let mut written = self.steps.iter().filter_map(|step| step.command.as_ref());
+        written.any(|written| match (written, &given) {
+            (Command::Phase { phase: last }, Command::Phase { phase }) => phase <= last,
+            _ => without_choices(written) == given,
+        })
+    }
+}
+
 /// The first follower without an active fault, preferably one that has caught up. An operator would choose the same
 /// target.
 fn healthy_follower(role: RoleSelector, simulation: &impl SimulatedCluster) -> Option<NodeId> {

@@ -126,9 +126,17 @@ impl<C: SimulatedCluster> Session<C> {
                     let given = tree.current().given.iter().map(|given| &given.timed);
                     given.eq(&recording.commands)
                 };
+                let mut by_script =
+                    field.by_script.iter().filter_map(|at| recording.commands.get(*at));
+                let scripts_fit = by_script.all(|timed| {
+                    field.scripts.iter().any(|started| started.script.can_give(&timed.command))
+                });
                 match field.branches.filter(|tree| tree.check().is_err() || is_unedited(tree)) {
                     Some(tree) => session.tree = tree,
-                    None => session.tree.set_scripts(field.scripts, &field.by_script),
+                    None if scripts_fit => {
+                        session.tree.set_scripts(field.scripts, &field.by_script);
+                    }
+                    None => {}
                 }
                 (session, field.bookmark)
             }
