@@ -127,6 +127,6 @@ export function showDeviations(marked) {
 export function drawDeviation(caption) {
   const name = caption?.deviation;
   return name
-    ? html`<p class="deviation"><button type="button" class="link" aria-haspopup="dialog" @click=${() => showDeviations(name)}>Compare with the paper and TiKV: ${LINKED[name][0]}</button></p>`
+    ? html`<p class="deviation"><button type="button" aria-haspopup="dialog" @click=${() => showDeviations(name)}>Compare with the paper and TiKV: ${LINKED[name][0]}</button></p>`
     : nothing;
 }

@@ -5,6 +5,7 @@ import { renderSvg } from '../dom.js';
 import { nodeName } from '../format.js';
 import { nothing, svg } from '../vendor/lit-html.js';
 import { drawCall } from './call.js';
+import { widthOf } from './measure.js';
 
 /** @import { PaperState, State } from '../types.d.ts' */
 /** @import { Geometry } from './geometry.js' */
@@ -69,6 +70,8 @@ function drawVariables(states, geometry) {
   const step = stateH / geometry.variables;
   const baseline = (/** @type {number} */ line) => y + h + labelH + (line + 0.5) * step + 4;
   const shown = geometry.variables === ALL.length ? ALL : FEW;
+  const widest = Math.max(...shown.map(([title]) => widthOf(title, 1)));
+  const size = Math.min(geometry.font.small, (geometry.left - 4) / widest);
   const drawColumn = (/** @type {PaperState} */ state) => {
     const [{ x, w }, node] = [geometry.card(state.node - 1), nodeName(state.node)];
     const textOf = (/** @type {Variable} */ name) => {
@@ -84,7 +87,7 @@ function drawVariables(states, geometry) {
     </g>`;
   };
   return svg`<g class="variables">
-    <g aria-hidden="true">${shown.map(([title], i) => svg`<text class="small" translate="no" x=${geometry.left - 3} y=${baseline(i)}>${title}</text>`)}</g>
+    <g aria-hidden="true">${shown.map(([title], i) => svg`<text class="small" translate="no" x=${geometry.left - 3} y=${baseline(i)} .style=${`font-size: ${size}px`}>${title}</text>`)}</g>
     ${states.map(drawColumn)}
   </g>`;
 }

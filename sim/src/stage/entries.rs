@@ -90,7 +90,7 @@ pub(super) fn content(entry: &Entry) -> Wordings {
         vec![format!("{sign}\u{fe0e} {long}"), format!("{sign}\u{fe0e} {short}"), short]
     };
     match &entry.payload {
-        EntryPayload::Blank => vec!["empty entry".into(), "(empty)".into()],
+        EntryPayload::Blank => vec!["empty entry".into(), "(empty)".into(), "–".into()],
         EntryPayload::Membership(it) => {
             match (&it.get_joint_config()[..], it.nodes().count() - it.voter_ids().count()) {
                 ([old, new], _) => {
