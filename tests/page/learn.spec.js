@@ -206,8 +206,9 @@ test('the gallery shows the outcome of every scenario, and a link runs it', {
   // Back to the four phases.
   await button(page, 'Scenarios').click();
   await page.getByRole('link', { name: /^The four phases/ }).click();
+  await expect(page).toHaveURL(({ hash }) => hash === '');
+  await expect(page.locator('#headline')).not.toHaveText(/^Another node took over/);
   await expect(page.locator('body')).toHaveAttribute('data-phase', '1');
-  expect(new URL(page.url()).hash).toBe('');
   await runPhases(page, 2);
 });
 
