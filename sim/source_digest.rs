@@ -9,8 +9,9 @@ use std::path::{Path, PathBuf};
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
 /// Everything that determines the course of a run, relative to this crate's folder.
-pub(crate) const SOURCES: [&str; 5] =
-    ["../lib/runtime/src", "../lib/engine/src", "../core/src", "src", "../Cargo.lock"];
+pub(crate) const SOURCES: [&str; 6] =
+    ["../lib/runtime/src", "../lib/engine/src", "../core/src", "src", COURSE, "../Cargo.lock"];
+pub(crate) const COURSE: &str = "../course";
 
 /// The first digits of the digest. `sim` is this crate's folder.
 pub(crate) fn source_digest(sim: &Path) -> String {
@@ -27,7 +28,7 @@ pub(crate) fn source_digest(sim: &Path) -> String {
     format!("{:08x}", digest >> 32)
 }
 
-fn collect(path: &Path, files: &mut Vec<PathBuf>) {
+pub(crate) fn collect(path: &Path, files: &mut Vec<PathBuf>) {
     match fs::read_dir(path) {
         Ok(entries) => entries.flatten().for_each(|entry| collect(&entry.path(), files)),
         Err(_) => files.push(path.to_owned()),

@@ -8,12 +8,14 @@ import { wireFiles } from './controls/files.js';
 import { createGallery } from './controls/gallery.js';
 import { Handles } from './controls/handles.js';
 import { LessonLine } from './controls/lesson-line.js';
+import { LessonSteps } from './controls/lesson-steps.js';
 import { wireLoad } from './controls/load.js';
 import { wireScriptActions } from './controls/script-actions.js';
 import { createShareSheet } from './controls/share.js';
 import { byId } from './dom.js';
 import { isOwnApplication } from './engine/embedded.js';
 import { isLive } from './engine/live.js';
+import { ArticleView } from './view/article.js';
 import { Branches } from './view/branches.js';
 import { Clients } from './view/clients.js';
 import { Compare } from './view/compare.js';
@@ -31,10 +33,9 @@ import { fillLegend } from './view/legend.js';
 import { Logs } from './view/logs.js';
 import { Numbers } from './view/numbers.js';
 import { PaperLayer } from './view/paper.js';
-import { Prediction } from './view/prediction.js';
-import { RelatedQuestions } from './view/questions.js';
 import { ReportPanel } from './view/report.js';
 import { SequenceDiagram } from './view/sequence.js';
+import { Wait } from './view/wait.js';
 
 /** @import { Address } from './controls/address.js' */
 /** @import { CaptionSteps } from './controls/captions.js' */
@@ -51,6 +52,8 @@ import { SequenceDiagram } from './view/sequence.js';
  * @param {import('./view/scene.js').Scene} scene
  */
 export function createDetails(store, session, address, history, captions, scene) {
+  // The published page has held back the styles of these parts.
+  document.querySelector('link[media]')?.removeAttribute('media');
   fillLegend();
   fillHelpText();
   fillGlossary();
@@ -59,12 +62,16 @@ export function createDetails(store, session, address, history, captions, scene)
   byId('deviations').addEventListener('click', () => showDeviations(null));
   const explanation = new Explanation(store, session, captions);
   const course = isLive() || isOwnApplication() ? null : new Course(store, history);
+  const steps = new LessonSteps(store, session);
+  captions.lesson = steps;
   /** These follow the headline, so they are drawn in every frame. */
   const story = [
     new Exhibit(explanation, session),
     explanation,
-    new LessonLine(store, session, address, history, course),
-    new Prediction(store, session, captions),
+    steps,
+    new LessonLine(session, address, history, course, steps),
+    new ArticleView(steps),
+    new Wait(),
     new Handles(store, session, scene),
     new PaperLayer(scene),
     new Goal(session),
@@ -76,7 +83,6 @@ export function createDetails(store, session, address, history, captions, scene)
     new Numbers(),
     new Events(session),
     new About(),
-    new RelatedQuestions(),
     ...(course ? [course] : []),
   ];
   // All others need a simulated run.
@@ -96,7 +102,7 @@ export function createDetails(store, session, address, history, captions, scene)
     course,
     gallery: createGallery(store, session, history, course),
     share: createShareSheet(store, session, address, captions),
-    files: wireFiles(store, session, isOwnApplication() ? null : wireAssertions(session)),
+    files: wireFiles(store, session, captions, isOwnApplication() ? null : wireAssertions(session)),
   };
   return { story, parts, dialogs };
 }

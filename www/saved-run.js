@@ -3,6 +3,7 @@
 
 import { pickOf, selectionFor } from './selection.js';
 import { captionsOf, headlineOf } from './view/headline.js';
+import { askedOf, placeOf } from './view/lesson.js';
 
 /** @import { ReaderState, SavedRun, State } from './types.d.ts' */
 
@@ -12,11 +13,24 @@ import { captionsOf, headlineOf } from './view/headline.js';
  * @returns {SavedRun | null}
  */
 export function savedRunOf(state) {
-  const { saved, bookmark, startOptions, selection, guess, cutKey, isWaiting, panic } = state;
+  const { saved, bookmark, startOptions, selection, cutKey, isWaiting, panic } = state;
   if (!saved || !bookmark || panic) return null;
   const headline = headlineOf(state);
   const sentence = headline && headline.id !== captionsOf(state).at(-1)?.id ? headline.id : null;
-  const reader = { ...bookmark.reader, selection: pickOf(selection), sentence, guess, cutKey };
+  const digits = questionsOf(state).map((i) =>
+    i in state.answers ? (state.answers[i] ?? 0) + 1 : '',
+  );
+  const place = placeOf(state);
+  const section = state.article?.sections[place]?.stop === null ? place : null;
+  const answers = digits.join('') || null;
+  const reader = {
+    ...bookmark.reader,
+    selection: pickOf(selection),
+    sentence,
+    answers,
+    section,
+    cutKey,
+  };
   return { ...saved, bookmark: { ...bookmark, reader }, startOptions, isWaiting };
 }
 
@@ -26,11 +40,26 @@ export function savedRunOf(state) {
  * @param {Partial<ReaderState>} reader
  * @returns {Partial<State>}
  */
-export function stateFor(state, { selection, sentence, guess = null, cutKey = null }) {
+export function stateFor(state, reader) {
+  const { selection, sentence, answers, guess = null, section, cutKey = null } = reader;
+  const digits = /^\d*/.exec(answers ?? '')?.[0] ?? '';
+  const given = questionsOf(state)
+    .slice(0, digits.length)
+    .map((i, at) => [i, Number(digits[at]) - 1]);
+  if (guess !== null) given.push([askedOf(state), guess]);
   return {
     ...(state.view && selection ? selectionFor(state.view, selection) : {}),
     caption: { id: sentence ?? '', newestId: captionsOf(state).at(-1)?.id ?? '' },
-    guess,
+    answers: Object.fromEntries(given),
+    section: section ?? 0,
     cutKey,
   };
+}
+
+/**
+ * The sections of the lesson that have a question.
+ * @param {State} state
+ */
+function questionsOf({ article }) {
+  return article?.sections.flatMap(({ question }, i) => (question ? i : [])) ?? [];
 }

@@ -10,6 +10,7 @@ import { selectionFor } from './selection.js';
 import { NEWEST_CAPTION } from './state.js';
 import { ownCutOf } from './view/cut.js';
 import { headlineOf } from './view/headline.js';
+import { endOfPlayNs } from './view/lesson.js';
 import { continuationOf } from './view/next-action.js';
 
 /** @import { Caller } from './engine/client.js' */
@@ -21,8 +22,9 @@ import { continuationOf } from './view/next-action.js';
  * @typedef {{ until: PlaybackEnd } | { until: 'effect', fromNs: number }} Goal
  */
 
-/** @type {[Goal, Goal, Goal]} */
-const [ENDLESS, TO_PHASE_END, TO_ANSWER] = [
+/** @type {[Goal, Goal, Goal, Goal]} */
+const [ENDLESS, TO_STOP, TO_PHASE_END, TO_ANSWER] = [
+  { until: 'pause' },
   { until: 'pause' },
   { until: 'phaseEnd' },
   { until: 'answer' },
@@ -77,8 +79,6 @@ export class Session {
     this.targetPhase = 0;
     /** @type {Goal | null} `null` after a pause */
     this.goal = null;
-    /** Whether the user goes from sentence to sentence, instead of letting the run play. */
-    this.isStepping = false;
     this.isPolling = false;
     /** The virtual time for which the waiting cluster has yet to serve. */
     this.owedNs = 0;
@@ -140,7 +140,7 @@ export class Session {
   }
 
   /**
-   * Starts a scenario, and plays it.
+   * Starts a scenario, and plays it. A lesson waits at its first stop.
    * @param {string} name
    * @param {{ seed?: string, opening?: Opening, plays?: boolean }} [options] by default with the seed of this run, from its start
    */
@@ -150,6 +150,19 @@ export class Session {
     const startOptions = { scenario: name, shards: 0, script: '' };
     const how = { startOptions, plays, waits: !opening.at, opening };
     return this.#orShowProblem(this.#replaceRun(how, 'start', seed, name, null, opening));
+  }
+
+  /**
+   * Starts the first or the second run of the lesson on screen.
+   * @param {number} run
+   * @param {number} atNs
+   */
+  startLessonRun(run, atNs) {
+    const { startOptions: last, article, units } = this.store.state;
+    const isBuiltIn = units.some(({ name }) => name === article?.runs[0]);
+    const named = { scenario: article?.runs[run] ?? '', shards: 0, script: '' };
+    const how = { startOptions: isBuiltIn ? named : last };
+    return this.#orShowProblem(this.#replaceRun(how, 'startLessonRun', run, atNs));
   }
 
   /**
@@ -349,7 +362,12 @@ export class Session {
   }
 
   play() {
-    return this.#inTurn(() => this.#play(ENDLESS));
+    return this.#inTurn(() => this.#play(ENDLESS, false, endOfPlayNs(this.store.state)));
+  }
+
+  /** @param {number} timeNs a stop of the lesson */
+  playTo(timeNs) {
+    return this.#inThisRun(() => this.#play(TO_STOP, false, timeNs));
   }
 
   /**
@@ -693,7 +711,7 @@ export class Session {
 
   /**
    * Requests another run. The page shows the old one until the new one is ready.
-   * @template {'start' | 'startWithLoad' | 'startFromLogs' | 'startScript' | 'restart' | 'runScript' | 'openReplay' | 'openRecording'} Name
+   * @template {'start' | 'startWithLoad' | 'startFromLogs' | 'startScript' | 'startLessonRun' | 'restart' | 'runScript' | 'openReplay' | 'openRecording'} Name
    * @param {{ startOptions?: State['startOptions'], plays?: boolean, waits?: boolean, opening?: Opening }} how
    * @param {Name} name
    * @param {Parameters<Calls[Name]>} args
@@ -712,7 +730,8 @@ export class Session {
         const reader = 'report' in answer ? answer.reader : opening?.reader;
         store.set({ startOptions, ...(reader && stateFor(store.state, reader)) });
         this.onReplaced(left);
-        if (plays && (this.store.state.isRunningScript || !this.store.state.commentary?.challenge))
+        const { article, isRunningScript, commentary } = store.state;
+        if (plays && !article && (isRunningScript || !commentary?.challenge))
           await this.#play(ENDLESS);
         else if (waits) this.wait();
         return answer;
@@ -732,13 +751,14 @@ export class Session {
   /**
    * @param {Goal} goal
    * @param {boolean} [stopsAtSentence]
+   * @param {number} [untilNs] a stop of a lesson
    */
-  async #play(goal, stopsAtSentence = false) {
-    [this.goal, this.isStepping] = [goal, stopsAtSentence];
+  async #play(goal, stopsAtSentence = false, untilNs = 0) {
+    this.goal = goal;
     const end = goal.until === 'effect' ? 'pause' : goal.until;
     if (end !== 'phaseEnd') this.targetPhase = 0;
     this.store.set({ caption: NEWEST_CAPTION, isWaiting: false });
-    this.store.receive(await this.client.call('play', end, stopsAtSentence));
+    this.store.receive(await this.client.call('play', end, stopsAtSentence, untilNs));
   }
 
   async #pause() {
@@ -752,7 +772,6 @@ export class Session {
    * @param {boolean} [goesOn] see `seek`
    */
   async #seek(timeNs, goesOn = false) {
-    this.isStepping = true;
     await this.#pause();
     await this.#show(this.client.call('seek', timeNs, goesOn));
   }
@@ -771,6 +790,8 @@ export class Session {
     if ((await this.#leaveTest()) && command.type === 'restart') return false;
     // Clear any error from an earlier command.
     this.store.set({ problem: '' });
+    // The stop to which a lesson plays will not come.
+    if (state.commentary?.lesson?.isFollowed) await this.#pause();
     const isAccepted = await this.#show(this.client.call('submit', command));
     if (isAccepted) this.store.set({ isWaiting: false });
     return isAccepted;

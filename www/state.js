@@ -115,7 +115,7 @@ function emptyRun() {
     saved: null,
     bookmark: null,
     verdict: null,
-    guess: null,
+    section: 0,
     logShard: 0,
     caption: NEWEST_CAPTION,
     seenCaptions: [],
@@ -142,6 +142,8 @@ export class Store {
       spanNs: 0,
       commands: [],
       units: [],
+      article: null,
+      answers: {},
       tab: '',
       isDetailed: false,
       isLecture: false,
@@ -176,7 +178,7 @@ export class Store {
    */
   receive(report, polled = false) {
     const { state } = this;
-    if (report.runId !== state.runId) this.#resetRun(report.runId);
+    if (report.runId !== state.runId) this.#resetRun(report);
     const view = report.view ?? state.view;
     // All panels are drawn at once when a phase begins or ends.
     const acted = this.acted || !polled || !isSamePhase(view, state.view);
@@ -207,12 +209,15 @@ export class Store {
     this.changed();
   }
 
-  /** @param {number} runId */
-  #resetRun(runId) {
+  /** @param {Report} report */
+  #resetRun({ runId, article = null }) {
     const { state } = this;
     // An error from before the first run concerns the URL or the engine, so keep it.
     if (state.runId !== 0) state.problem = '';
     Object.assign(state, emptyRun(), { runId });
+    // Both runs of a lesson share its text and the answers.
+    if (JSON.stringify(article) !== JSON.stringify(state.article))
+      Object.assign(state, { article, answers: {} });
   }
 
   /**

@@ -3,6 +3,7 @@
 
 import type { EngineHost, QUERIES } from './engine/host.js';
 import type {
+  Article,
   Bookmark,
   Branch,
   Cause,
@@ -160,6 +161,8 @@ export interface Report {
   runId: number;
   /** `null` if it has not changed. */
   view: View | null;
+  /** The first report about a lesson's run has this. */
+  article?: Article | null;
   /** These two come with each view of the simulated sharded cluster. */
   sceneDetails: SceneDetails | null;
   commentary: Commentary | null;
@@ -304,8 +307,8 @@ export interface RunState {
   bookmark: Bookmark | null;
   /** The last test of a challenge. */
   verdict: Verdict | null;
-  /** The answer that the reader has chosen for the question of the lesson. */
-  guess: number | null;
+  /** The section of the article that the reader has gone to last. */
+  section: number;
   /** The shard whose log is shown; 0 for the last one. */
   logShard: number;
   /** The caption that the user went back to, and the newest one at that time. '' for none: the headline is then the newest. */
@@ -345,6 +348,10 @@ export interface State extends RunState {
   commands: string[];
   /** The units of the course; none for real processes and for other applications. */
   units: CourseUnit[];
+  /** The text of the run's lesson. */
+  article: Article | null;
+  /** The index of the reader's answer to the question of each of its sections; -1 if that was skipped. */
+  answers: Record<number, number>;
   /** The open tab of the dock; '' if the dock is closed. */
   tab: Tab | '';
   /** Whether "Show everything" is on. */

@@ -47,11 +47,12 @@
 //
 // replay_study   replays a run with many seeds, on all cores
 // challenge_test measures a reader's cluster against the requirements of a challenge
-// lesson_endings plays both runs of a lesson
+// article        plays the runs of a lesson, and completes its text
 // engine         sessions, runs, recordings, replays and scripts: those of the engine, for this cluster
 // simulation     the façade: submit, step, advance, view, digest, recording
-// scenario       carries out the four phases and the built-in scenarios
+// scenario       carries out the four phases, and finds the files of scenarios
 // narrator       tells a run step by step
+// lesson         reads the file of a lesson or a scenario
 // observer       load, availability and the page's view
 // stage          what the page shows of a step's subject
 // checker        one property a file
@@ -61,11 +62,13 @@
 
 #![forbid(unsafe_code)]
 
+mod article;
 mod challenge_test;
 mod checker;
 mod cluster;
+mod deviation;
 mod engine;
-mod lesson_endings;
+mod lesson;
 mod medium;
 mod narrator;
 mod observer;
@@ -79,6 +82,7 @@ mod simulation;
 mod stage;
 #[cfg(test)]
 mod tests;
+mod topic;
 mod version;
 
 pub use shardscope_engine::view;
@@ -108,7 +112,7 @@ pub use moment::{Moment, RunOutcome, SeekTarget};
 pub use observer::Violation;
 pub use options::{Given, Options};
 pub use run::{StopConditions, StopReason};
-pub use scenario::{SCENARIOS, Scenario};
+pub use scenario::Scenario;
 pub use script::Script;
 pub use simulation::{Budget, Condition, Happening, Listener, Progress, Simulation};
 pub use version::{OPENRAFT_VERSION, VERSION};
@@ -130,10 +134,12 @@ pub use shardscope_engine::{
 
 #[doc(hidden)]
 pub use self::{
+    article::{Article, ArticleQuestion, ArticleSection, ArticleStop},
     challenge_test::{Check, Evidence},
     checker::LinearizabilityChecker,
     cluster::CommandResult,
     engine::{ReplayPlan, Session},
+    lesson::{Lesson, Prose},
     narrator::{CaptionTimes, ChallengeView, Commentary, LessonView, Reading},
     observer::{
         CheckerSummary, ClientSnapshot, ClusterHistory, ClusterSnapshot, Narration, PendingRequest,
@@ -149,7 +155,7 @@ pub use self::{
     },
     report::{Prevention, ReplayFindings, Report, ReportSection, ReportView},
     run::{BRANCHES_MAX, Branch, BranchTree, RecordedCommand, StartedScript},
-    scenario::{CHALLENGES, Challenge, CourseUnit, HotKeys, LESSONS, Lesson, Load},
+    scenario::{CHALLENGES, Challenge, CourseUnit, HotKeys, Load},
     script::{
         CommandReference, EventMatcher, MessageMatcher, NodeBinding, RoleSelector, ScriptStep,
     },

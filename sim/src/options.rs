@@ -140,6 +140,9 @@ pub struct Options {
     /// The name of a built-in scenario; empty for the four phases.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub scenario: String,
+    /// The text of the scenario's file, unless it is built in.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub lesson: String,
     /// The planted bug to switch on. Every build contains the lessons' bugs. The other bugs test the
     /// checkers, and need the cargo feature `plants`.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -198,6 +201,7 @@ impl Default for Options {
             clock_offset_ns: 2_000_000,
             wake_order: WakeOrder::Fifo,
             scenario: String::new(),
+            lesson: String::new(),
             plant: None,
             given: Vec::new(),
         }
@@ -214,7 +218,7 @@ impl Options {
     /// The same options for another scenario.
     #[must_use]
     pub fn with_scenario(self, name: &str) -> Self {
-        Self { scenario: name.into(), ..self }
+        Self { scenario: name.into(), lesson: String::new(), ..self }
     }
 
     /// Maximum number of nodes: the page has no room for more.

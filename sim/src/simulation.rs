@@ -16,11 +16,12 @@ pub use usage::{NodeUsage, Usage};
 use crate::cluster::{Cluster, CommandResult};
 use crate::command::Command;
 use crate::error::{CommandError, Error};
+use crate::lesson::Style;
 use crate::moment::{Moment, RunOutcome};
-use crate::narrator::{Commentary, Context, Narrator, Reading};
+use crate::narrator::{Commentary, Context, Narrator, Outline, Reading};
 use crate::observer::{Narration, Observer, SceneDetails, Violation, shard_without_quorum};
 use crate::options::Options;
-use crate::scenario::{Challenge, Lesson, Phases};
+use crate::scenario::{Challenge, Phases, Scenario, lesson_about};
 use crate::view::{
     AvailabilityChange, CauseView, Interruption, MessageDiagram, Outage, OutcomeView, View,
 };
@@ -138,10 +139,9 @@ impl Simulation {
         let phases = Phases::new(options).map_err(Error::Options)?;
         let observer = Observer::new(&cluster, checked);
         let log = RunLog::start(cluster.runtime.clone(), cluster.trace.clone());
-        let narrator = Narrator::new(
-            phases.scenario.map(|it| it.outline(options)),
-            Lesson::applies_to(options),
-        );
+        let scenario = phases.scenario.as_ref();
+        let outline = scenario.map(|it| Outline::new(Rc::clone(&it.lesson), it.run));
+        let narrator = Narrator::new(outline, Scenario::is_detailed(scenario, options));
         let mut simulation = Self { cluster, observer, phases, narrator, log, listener: None };
         simulation.observe();
         Ok(simulation)
@@ -429,20 +429,17 @@ impl Simulation {
         let (Self { cluster, narrator, phases, log, .. }, view) =
             (session.run().simulation(), session.view(logs));
         let challenge = Challenge::named(&cluster.options.scenario);
-        let is_lesson = phases.scenario.is_some() && Lesson::applies_to(&cluster.options);
+        let scenario = phases.scenario.as_ref();
         let context = Context {
-            // A lesson knows by itself when the run has left it, even in a recording.
-            authored_until: Time::from_nanos(if is_lesson {
-                0
-            } else {
-                session.authored_until_ns()
-            }),
+            authored_until: Time::from_nanos(session.authored_until_ns()),
             phase: phases.state(session.run().script_awaits_phase()),
             goal: challenge.map(|it| it.goal(log.commands())),
             reading,
+            lesson_run: scenario.filter(|it| it.lesson.style == Style::Article).map(|it| it.run),
+            rule_off: Scenario::rule_off(scenario, &cluster.options),
+            lesson_about,
         };
         let mut commentary = narrator.commentary(cluster, &view, &context);
-        Lesson::annotate(&mut commentary, &cluster.options);
         commentary.upgraded =
             challenge.map_or_else(Vec::new, |it| it.upgraded_nodes(log.commands()));
         (view, commentary)

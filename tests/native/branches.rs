@@ -12,9 +12,10 @@
 //! - A chain can stop at a heartbeat, a report, a leader's own decision to hand over, or the command that released a
 //!   delayed event.
 
+use crate::run::gallery;
 use shardscope_sim::{
-    BranchView, Budget, Command, Condition, Digest, Key, NodeId, Options, Run, SCENARIOS, Script,
-    SeekTarget, Session, Simulation, StopConditions, StopReason,
+    BranchView, Budget, Command, Condition, Digest, Key, NodeId, Options, Run, Script, SeekTarget,
+    Session, Simulation, StopConditions, StopReason,
 };
 use std::time::Duration;
 
@@ -44,10 +45,10 @@ pub(crate) fn rerun_branch_to(session: &mut Session, branch: u32, target: SeekTa
 #[test]
 #[ignore = "long: runs with `cargo xtask test --ci`"]
 fn a_scenario_gives_the_same_run_in_small_slices() {
-    for scenario in SCENARIOS {
+    for scenario in gallery() {
         let options = scenario.options(7);
         let mut whole = Simulation::new(&options).expect("valid");
-        let script = Script::parse(scenario.script).expect("valid script");
+        let script = Script::parse(scenario.script()).expect("valid script");
         script.run(&mut whole, Duration::from_secs(60)).expect("accepted");
         let mut run = Run::new(&options).expect("valid");
         let (mut looks, mut time_ns) = (0, 0);
@@ -59,10 +60,10 @@ fn a_scenario_gives_the_same_run_in_small_slices() {
                 looks += 1;
                 looks % 3 != 0
             };
-            run.advance(SeekTarget::Time(time_ns), stops, enough).expect(scenario.name);
+            run.advance(SeekTarget::Time(time_ns), stops, enough).expect("accepted");
             time_ns = run.simulation().time().as_nanos();
         }
-        assert_eq!(run.simulation().digest(), whole.digest(), "{}", scenario.name);
+        assert_eq!(run.simulation().digest(), whole.digest(), "{}", scenario.name());
     }
 }
 

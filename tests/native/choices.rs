@@ -5,7 +5,7 @@ use std::fmt::Write as _;
 
 use shardscope_engine::cluster::SimulatedCluster as _;
 use shardscope_sim::{
-    ClientId, Command, Event, EventKind, Lesson, NodeId, Operation, Options, Scenario, ScriptFile,
+    Article, ClientId, Command, Event, EventKind, NodeId, Operation, Options, Scenario, ScriptFile,
     SeekTarget, Session, Simulation, StopConditions,
 };
 
@@ -36,18 +36,15 @@ struct Played {
 }
 
 fn play(name: &str, seed: u64) -> Played {
-    let mut session = Session::new(&Scenario::named(name).expect(name).options(seed)).expect(name);
+    let scenario = Scenario::named(name).expect(name);
+    let mut session = Session::new(&scenario.options(seed)).expect(name);
     session.run().simulation().log().trace().keep_after(0);
     let at_end = StopConditions { at_findings: true, ..StopConditions::default() };
     session.advance(SeekTarget::Time(60 * SECOND_NS), at_end, || true).expect(name);
     let (simulation, commentary) = (session.run().simulation(), Simulation::commentary(&session));
     let named = format!("{name}, seed {seed}");
     assert_eq!(simulation.violations(), [], "{named}");
-    assert_eq!(commentary.steps.last().map(|it| &*it.caption.id), Some("ending"), "{named}");
-    let prediction = commentary.prediction.expect(name);
-    let right = prediction.answers.iter().zip(&prediction.results).filter(|it| it.1.0);
-    let expected = RUNS.iter().filter(|it| it.0 == name).map(|it| it.1);
-    assert!(right.map(|it| *it.0).eq(expected), "{named}: {prediction:?}");
+    assert!(commentary.lesson.expect(name).is_followed, "{named}");
     let stops = commentary.steps.into_iter().map(|it| it.caption);
     Played {
         name: named,
@@ -131,8 +128,21 @@ impl Played {
     }
 }
 
+/// Checks the right answers of a lesson's two runs, and plays them.
+fn play_both(name: &str, seed: u64) -> [Played; 2] {
+    let article = Article::play(&Scenario::named(name).expect(name), seed);
+    assert_eq!(article.mistake, "", "{name}, seed {seed}");
+    let answers = article.sections.iter().flat_map(|it| &it.question).flat_map(|it| &it.answers);
+    let expected = RUNS.iter().filter(|it| article.runs.iter().any(|run| run == it.0));
+    assert!(
+        answers.filter(|it| it.1).map(|it| &it.0).eq(expected.map(|it| it.1)),
+        "{name}, seed {seed}"
+    );
+    [0, 1].map(|run| play(&article.runs[run], seed))
+}
+
 fn check_keys(seed: u64) {
-    let [rising, hashed] = ["increasing-keys", "increasing-keys-hashed"].map(|it| play(it, seed));
+    let [rising, hashed] = play_both("increasing-keys", seed);
     for stop in ["two", "three"] {
         assert!(rising.rate(stop) * 100 <= rising.rate("one") * 115, "{}", rising.name);
     }
@@ -154,7 +164,7 @@ fn measured_percent(row: &str) -> f64 {
 }
 
 fn check_replicas(seed: u64) {
-    let [five, shards] = ["more-replicas", "more-shards"].map(|it| play(it, seed));
+    let [five, shards] = play_both("more-replicas", seed);
     let cost_percent = 100.0 * five.rate("before") as f64 / five.rate("after") as f64;
     let measured = measured_percent("a leader with 5 voters");
     assert!((cost_percent - measured).abs() < 5.0, "{}: {cost_percent}", five.name);
@@ -164,7 +174,7 @@ fn check_replicas(seed: u64) {
 }
 
 fn check_sites(seed: u64) {
-    let [two, three] = ["data-centres", "three-data-centres"].map(|it| play(it, seed));
+    let [two, three] = play_both("data-centres", seed);
     let survives = ["second-off", "first-off", "even-off"].map(|it| two.takes_writes(it));
     assert_eq!(survives, [true, false, false], "{}", two.name);
     assert!(
@@ -200,16 +210,13 @@ fn the_choices_have_the_same_results_on_twenty_seeds() {
 }
 
 #[test]
-fn the_sentences_and_results_of_the_choices_are_up_to_date() {
+fn the_sentences_of_the_choices_are_up_to_date() {
     let mut text = String::new();
-    for pair in RUNS.chunks(2) {
-        let options = Scenario::named(pair[1].0).expect("known").options(7);
-        for ((name, _), results) in pair.iter().zip(Lesson::endings(&options).expect("they run")) {
-            writeln!(text, "{name}: {}", results.join("; ")).expect("text");
-            for (_, _, sentence) in play(name, 7).stops {
-                assert!(sentence.chars().count() <= 75, "the page has three lines: {sentence}");
-                writeln!(text, "  {sentence}").expect("text");
-            }
+    for (name, _) in RUNS {
+        writeln!(text, "{name}").expect("text");
+        for (_, _, sentence) in play(name, 7).stops {
+            assert!(sentence.chars().count() <= 75, "lecture view has two lines: {sentence}");
+            writeln!(text, "  {sentence}").expect("text");
         }
     }
     compare_with_golden("choices.txt", &text);

@@ -2,9 +2,8 @@
 
 use std::time::Duration;
 
-use shardscope_sim::{
-    Budget, Command, Condition, Options, SCENARIOS, Script, ScriptFile, Simulation,
-};
+use crate::run::gallery;
+use shardscope_sim::{Budget, Command, Condition, Options, Script, ScriptFile, Simulation};
 
 const LIMIT: Duration = Duration::from_secs(20);
 
@@ -41,11 +40,11 @@ fn the_example_runs_after_each_phase() {
 #[test]
 #[ignore = "long: runs with `cargo xtask test --ci`"]
 fn the_example_runs_after_each_scenario() {
-    for scenario in SCENARIOS.iter().filter(|scenario| scenario.options(7).sleep_after_ms == 0) {
+    for scenario in gallery().filter(|scenario| scenario.options(7).sleep_after_ms == 0) {
         let mut run = Simulation::new(&scenario.options(7)).expect("valid");
-        let script = Script::parse(scenario.script).expect("valid");
+        let script = Script::parse(scenario.script()).expect("valid");
         script.run(&mut run, Duration::from_secs(60)).expect("no command is refused");
         run.advance(Duration::from_secs(3), Budget::UNBOUNDED);
-        run_example(&mut run, scenario.name);
+        run_example(&mut run, &scenario.name());
     }
 }

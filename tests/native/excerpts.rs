@@ -4,10 +4,10 @@
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
 
+use crate::run::gallery;
 use serde_json::json;
 use shardscope_sim::{
-    LESSONS, Lesson, Options, SCENARIOS, Scenario, Script, SeekTarget, Session, Simulation,
-    StopConditions,
+    Options, Plant, Scenario, Script, SeekTarget, Session, Simulation, StopConditions,
 };
 
 use crate::golden::compare_with_golden;
@@ -51,22 +51,22 @@ const EXCERPTS: &[Excerpt] = &[
     ("merge-absorb", "raft/state_machine/merge.rs", "apply_absorb", &[("/// Absorbs this node's", "disk.write_and_flush(")]),
 ];
 
-/// The code of each lesson's rule, and some text from the first and the last line that its switch takes out.
+/// The code of each rule by its planted bug or its option, and some text from the first and the last line that its switch takes out.
 #[rustfmt::skip]
 const RULES: &[(Excerpt, (&str, &str))] = &[
-    (("why-majority", "replica/serve.rs", "Replica::write", &[("/// Proposes a write", "/// Proposes"), ("async fn write", "let raft"), ("match raft.propose(", "            }")]), ("match raft.propose(", "Ok((term")),
-    (("why-flush", "raft/log_store.rs", "LogStore::append", &[("async fn append", END)]), ("io_completed", "io_completed")),
-    (("why-serial", "raft/state.rs", "ShardState::write", &[("/// Applies a client's write", "pub fn write"), ("let session =", "        }\n"), ("self.remember(", END)]), ("let done", "    }")),
-    (("why-random", "raft/config.rs", "raft_config", &[("pub fn raft_config", "election_timeout_max,"), ("enable_pre_vote", "};")]), ("        election_timeout_min,", "        election_timeout_max,")),
-    (("why-vote", "raft/log_store.rs", "LogStore::read_vote", &[("async fn read_vote", END), ("async fn save_vote", END)]), ("let vote", "});")),
-    (("why-pre-vote", "raft/config.rs", "raft_config", &[("pub fn raft_config", "heartbeat_interval"), ("enable_pre_vote", "};")]), ("enable_pre_vote", "enable_pre_vote")),
-    (("why-read", "raft/handle.rs", "read_barrier", &[("/// Waits until a read of this", "self.linearizer("), ("match C::timeout", END)]), ("self.linearizer(", "await_ready")),
-    (("why-log-check", "raft/handle.rs", "answer", &[("/// Answers a request of another", "match rpc"), ("Rpc::Vote(r)", "            }")]), ("let r =", "let r =")),
-    (("why-old-term", "replica/serve.rs", "Replica::write", &[("/// Proposes a write", "/// Proposes"), ("async fn write", "let answered"), ("if let Some(answer)", "        }"), ("match raft.propose(", "            }")]), ("match raft.propose(", "Ok((term")),
-    (("why-joint", "raft/handle.rs", "change", &[("async fn change(", "self.check_epoch"), ("// Voters always", END)]), ("joint_with", "joint_with")),
-    (("why-route", "node/serve.rs", "Node::read", &[("async fn read(", "read_barrier"), ("let now =", "let now ="), ("let reply =", END)]), ("self.find(", "self.find(")),
-    (("why-epoch", "raft/state.rs", "ShardState::write", &[("/// Applies a client's write", "        }\n"), ("if answer ==", "}")]), ("let fits", "    }")),
-    (("why-atomic-split", "raft/state_machine.rs", "apply_split", &[("fn apply_split", "fn apply_split"), ("let mut batch", "batch.put("), ("let created", "let created"), ("put_first_rows", "write_and_flush(batch")]), ("batch.put(", "batch.put(")),
+    (("write-answered-before-commit", "replica/serve.rs", "Replica::write", &[("/// Proposes a write", "/// Proposes"), ("async fn write", "let raft"), ("match raft.propose(", "            }")]), ("match raft.propose(", "Ok((term")),
+    (("acknowledged-before-flush", "raft/log_store.rs", "LogStore::append", &[("async fn append", END)]), ("io_completed", "io_completed")),
+    (("retry-applied-again", "raft/state.rs", "ShardState::write", &[("/// Applies a client's write", "pub fn write"), ("let session =", "        }\n"), ("self.remember(", END)]), ("let done", "    }")),
+    (("election_timeout_ms", "raft/config.rs", "raft_config", &[("pub fn raft_config", "election_timeout_max,"), ("enable_pre_vote", "};")]), ("        election_timeout_min,", "        election_timeout_max,")),
+    (("vote-goes-back", "raft/log_store.rs", "LogStore::read_vote", &[("async fn read_vote", END), ("async fn save_vote", END)]), ("let vote", "});")),
+    (("pre_vote", "raft/config.rs", "raft_config", &[("pub fn raft_config", "heartbeat_interval"), ("enable_pre_vote", "};")]), ("enable_pre_vote", "enable_pre_vote")),
+    (("read-without-read-index", "raft/handle.rs", "read_barrier", &[("/// Waits until a read of this", "self.linearizer("), ("match C::timeout", END)]), ("self.linearizer(", "await_ready")),
+    (("vote-ignores-log", "raft/handle.rs", "answer", &[("/// Answers a request of another", "match rpc"), ("Rpc::Vote(r)", "            }")]), ("let r =", "let r =")),
+    (("old-entry-counted", "replica/serve.rs", "Replica::write", &[("/// Proposes a write", "/// Proposes"), ("async fn write", "let answered"), ("if let Some(answer)", "        }"), ("match raft.propose(", "            }")]), ("match raft.propose(", "Ok((term")),
+    (("joint-configuration-skipped", "raft/handle.rs", "change", &[("async fn change(", "self.check_epoch"), ("// Voters always", END)]), ("joint_with", "joint_with")),
+    (("epoch-checked-only-for-writes", "node/serve.rs", "Node::read", &[("async fn read(", "read_barrier"), ("let now =", "let now ="), ("let reply =", END)]), ("self.find(", "self.find(")),
+    (("no-epoch-check-at-apply", "raft/state.rs", "ShardState::write", &[("/// Applies a client's write", "        }\n"), ("if answer ==", "}")]), ("let fits", "    }")),
+    (("child-not-in-parents-batch", "raft/state_machine.rs", "apply_split", &[("fn apply_split", "fn apply_split"), ("let mut batch", "batch.put("), ("let created", "let created"), ("put_first_rows", "write_and_flush(batch")]), ("batch.put(", "batch.put(")),
 ];
 
 /// The numbers of the lines from each that contains `first` to the next that contains `last`.
@@ -148,7 +148,7 @@ fn steps(scenario: Option<&Scenario>) -> Vec<(&'static str, String)> {
 
 #[test]
 fn the_code_that_the_page_shows_is_up_to_date() {
-    let told = [None, Scenario::named("merge")].into_iter().flat_map(steps);
+    let told = [None, Scenario::named("merge")].into_iter().flat_map(|it| steps(it.as_ref()));
     let topics: BTreeSet<_> = told.map(|step| step.0).filter(|topic| *topic != "ending").collect();
     assert_eq!(
         topics,
@@ -160,10 +160,8 @@ fn the_code_that_the_page_shows_is_up_to_date() {
          // To update it: cargo xtask renew\n\n\
          /** @type {Record<string, import('../types.d.ts').Excerpt>} */\nexport const EXCERPTS = {\n",
     );
-    // The number of replicas is not in the code.
-    let lessons =
-        LESSONS.iter().map(Lesson::view).filter(|it| it.rule.is_some() && it.name != "why-three");
-    assert!(lessons.map(|it| it.name).eq(RULES.iter().map(|it| it.0.0)), "each rule has its code");
+    let has_code = |plant: &Plant| RULES.iter().any(|it| it.0.0 == plant.name());
+    assert!(Plant::OF_LESSONS.iter().all(has_code), "each rule has its code");
     let rules = RULES.iter().map(|(excerpt, rule)| (excerpt, Some(*rule)));
     for (excerpt @ (id, file, name, _), rule) in EXCERPTS.iter().map(|it| (it, None)).chain(rules) {
         let code = cut(excerpt);
@@ -181,7 +179,7 @@ fn the_code_that_the_page_shows_is_up_to_date() {
 fn captions_name_only_calls_that_core_makes() {
     let source = include_str!("../../core/src/raft/handle.rs");
     let mut checked = 0;
-    for (topic, call) in SCENARIOS.iter().map(Some).chain([None]).flat_map(steps) {
+    for (topic, call) in gallery().map(Some).chain([None]).flat_map(|it| steps(it.as_ref())) {
         let Some((_, call)) = call.split_once("raft.") else { continue };
         let (method, _) = call.split_once('(').expect("it is a call");
         assert!(source.contains(&format!("self.raft.{method}(")), "{topic}: {method}");

@@ -3,9 +3,10 @@
 
 use std::time::Duration;
 
+use crate::run::gallery;
 use shardscope_core::runtime::nanos;
 use shardscope_sim::{
-    Options, Run, SCENARIOS, Scenario, Script, SeekTarget, Session, Simulation, StopConditions,
+    Options, Run, Scenario, Script, SeekTarget, Session, Simulation, StopConditions,
 };
 use shardscope_tests::sentences::StepChecker;
 
@@ -18,21 +19,21 @@ const STEPS: u64 = 4_000;
 /// The properties that a scenario names are checked.
 #[test]
 fn every_scenario_shows_all_captions_and_only_the_expected_violation() {
-    SCENARIOS.iter().for_each(|scenario| assert_outcome(scenario, 7));
+    gallery().for_each(|scenario| assert_outcome(&scenario, 7));
 }
 
 #[test]
 #[ignore = "longest: runs with `cargo xtask test --all`"]
 fn scenarios_have_the_same_outcome_with_other_seeds() {
-    for scenario in SCENARIOS {
+    for scenario in gallery() {
         // Scenarios that the page speeds up take much longer to run, so they get fewer seeds.
-        let last = if scenario.speeds_up { 9 } else { 20 };
-        (8..=last).for_each(|seed| assert_outcome(scenario, seed));
+        let last = if scenario.view().shows_benefit { 9 } else { 20 };
+        (8..=last).for_each(|seed| assert_outcome(&scenario, seed));
     }
 }
 
 fn assert_outcome(scenario: &Scenario, seed: u64) {
-    let name = format!("{} under seed {seed}", scenario.name);
+    let name = format!("{} under seed {seed}", scenario.name());
     let mut session = Session::new(&scenario.options(seed)).expect(&name);
     let mut checker = StepChecker::default();
     checker.play(&mut session, nanos(LIMIT));
@@ -47,9 +48,9 @@ fn assert_outcome(scenario: &Scenario, seed: u64) {
     session.advance(end, StopConditions::default(), || true).expect(&name);
     let run = session.run().simulation();
     let found: Vec<&str> = run.violations().iter().map(|v| v.id).collect();
-    assert_eq!(found.first().copied(), scenario.finds, "{name}: {:?}", run.violations());
+    assert_eq!(found.first().copied(), scenario.finds(), "{name}: {:?}", run.violations());
     let counts = run.property_counts();
-    for property in scenario.property.split(" · ") {
+    for property in scenario.view().property.split(" · ") {
         let (id, what) = property.split_once(' ').expect("an id and a name");
         let compared = counts.iter().find(|(i, n, _)| (*i, *n) == (id, what));
         let compared = compared.unwrap_or_else(|| panic!("{name}: no property {property}"));
@@ -62,7 +63,7 @@ fn assert_outcome(scenario: &Scenario, seed: u64) {
 #[test]
 #[ignore = "long: runs with `cargo xtask test --ci`"]
 fn violations_do_not_depend_on_how_often_the_checkers_run() {
-    let finds = SCENARIOS.iter().find(|scenario| scenario.finds.is_some());
+    let finds = Scenario::named("stale-lease-read");
     let options = finds.expect("one scenario violates a property").options(7);
     // Each call first runs the checkers.
     let found_in = |at_once: u64| {
@@ -81,12 +82,12 @@ fn violations_do_not_depend_on_how_often_the_checkers_run() {
 
 #[test]
 fn a_recorded_scenario_replays_to_the_same_run() {
-    let scenario = &SCENARIOS[0];
+    let scenario = Scenario::named("leader-crash").expect("it is built in");
     let mut run = Simulation::new(&scenario.options(7)).expect("valid");
-    Script::parse(scenario.script).expect("valid script").run(&mut run, LIMIT).expect("accepted");
+    Script::parse(scenario.script()).expect("valid script").run(&mut run, LIMIT).expect("accepted");
     let again = Run::replay(&run.recording()).expect("this build made it").into_simulation();
     assert_eq!(again.digest(), run.digest());
-    assert_eq!(again.view().scenario.map(|s| s.name).as_deref(), Some(scenario.name));
+    assert_eq!(again.view().scenario.map(|s| s.name).as_deref(), Some(&*scenario.name()));
 }
 
 #[test]

@@ -5,9 +5,9 @@ use std::fmt::Write as _;
 use shardscope_engine::cluster::SimulatedCluster as _;
 use shardscope_sim::view::RoleView;
 use shardscope_sim::{
-    Answer, CHALLENGES, Challenge, Change, Command, CourseUnit, Event, EventKind, Export, LESSONS,
-    Lesson, LessonView, Operation, Options, Plant, ReplayFindings, Report, Scenario, ScriptFile,
-    SeekTarget, Session, Simulation, StopConditions, StopReason,
+    Answer, Article, Change, Command, CourseUnit, Event, EventKind, Export, Operation, Options,
+    Plant, Prose, ReplayFindings, Report, Scenario, SeekTarget, Session, Simulation,
+    StopConditions, StopReason,
 };
 
 use crate::golden::compare_with_golden;
@@ -28,14 +28,14 @@ enum Harm {
 /// The harm in each lesson without its rule.
 const HARMS: &[(&str, Harm)] = &[
     ("why-majority", Harm::OldValue),
-    ("why-flush", Harm::OldValue),
-    ("why-serial", Harm::OldValue),
     ("why-random", Harm::NoAnswer),
     ("why-vote", Harm::OldValue),
     ("why-pre-vote", Harm::SlowWrite),
-    ("why-read", Harm::OldValue),
     ("why-log-check", Harm::OldValue),
     ("why-old-term", Harm::OldValue),
+    ("why-flush", Harm::OldValue),
+    ("why-read", Harm::OldValue),
+    ("why-serial", Harm::OldValue),
     ("why-three", Harm::NoAnswer),
     ("why-joint", Harm::OldValue),
     ("why-route", Harm::NoValue),
@@ -67,14 +67,20 @@ fn harm_in(events: &[Event]) -> Option<Harm> {
     harm
 }
 
-/// The lessons with a single client. `choices` tests the others.
-fn lessons_of_rules() -> impl Iterator<Item = LessonView> {
-    LESSONS.iter().map(Lesson::view).filter(|it| it.rule.is_some() || it.name == "one-write")
+/// The lessons without load. `choices` tests the others.
+fn small_lessons() -> impl Iterator<Item = &'static str> {
+    let names = CourseUnit::all().filter(|it| !it.path.is_empty()).map(|it| it.name);
+    names.filter(|name| !Scenario::named(name).expect(name).script().contains("load on"))
 }
 
 fn options(name: &str, seed: u64) -> Options {
-    Lesson::options_without_rule(name, seed)
-        .unwrap_or_else(|| Scenario::named(name).expect(name).options(seed))
+    Scenario::named(name).expect(name).options(seed)
+}
+
+fn article(name: &str, seed: u64) -> Article {
+    let article = Article::of(&Scenario::named(name).expect(name), seed).expect(name);
+    assert_eq!(article.mistake, "", "{name}, seed {seed}");
+    article
 }
 
 fn play(mut session: Session) -> Session {
@@ -94,8 +100,8 @@ fn last_sentence(session: &Session) -> String {
 
 #[test]
 fn the_client_is_harmed_without_each_rule_and_not_with_it() {
-    let with_rule = LESSONS.iter().map(Lesson::view).filter(|it| it.rule.is_some());
-    assert!(with_rule.map(|it| it.name).eq(HARMS.iter().map(|it| it.0)));
+    let with_rule = small_lessons().filter(|name| !article(name, 7).rule.is_empty());
+    assert!(with_rule.eq(HARMS.iter().map(|it| it.0)));
     for (&(name, harm), seed) in HARMS.iter().flat_map(|it| SEEDS.map(move |seed| (it, seed))) {
         let sessions = [play_lesson(name, seed), play_lesson(&format!("{name}-off"), seed)];
         let runs = sessions.each_ref().map(|it| it.run().simulation());
@@ -112,23 +118,26 @@ fn the_client_is_harmed_without_each_rule_and_not_with_it() {
         });
         assert_eq!(with, without, "{name}, seed {seed}: both runs get the same commands");
         let words = match harm {
-            Harm::OldValue => "the old value",
+            Harm::OldValue => " 10",
             Harm::NoValue => "empty",
-            Harm::NoAnswer => "no answer",
-            Harm::SlowWrite => "write took",
+            Harm::NoAnswer => "**no ",
+            Harm::SlowWrite => "delayed the write",
         };
-        assert!(last_sentence(&sessions[1]).contains(words), "{name}, seed {seed}");
+        let ending = last_sentence(&sessions[1]);
+        assert!(ending.contains(words), "{name}, seed {seed}: {ending}");
     }
 }
 
 /// Each sentence of a run, with the facts of its picture that do not depend on who wins an election.
-fn stops_of(name: &str, seed: u64) -> Vec<(String, String)> {
+fn stops_of(article: &Article, run: usize, seed: u64) -> Vec<(String, String)> {
+    let name = &article.runs[run];
     let mut session = Session::new(&options(name, seed)).expect(name);
-    let steps = Simulation::commentary(&play_lesson(name, seed)).steps;
-    let stops = steps.into_iter().map(|step| {
-        let at = SeekTarget::Time(step.holds_ns.expect("known") + 1);
+    let sections = article.sections.iter().filter(|it| it.run == run);
+    let stops = sections.filter_map(|it| Some((it.stop.as_ref()?, Prose::caption(&it.heading))));
+    let stops = stops.map(|(stop, heading)| {
+        let at = SeekTarget::Time(stop.at_ns);
         session.advance(at, StopConditions::default(), || true).expect("accepted");
-        assert_eq!(last_sentence(&session), step.caption.text, "{name}, seed {seed}");
+        assert_eq!(last_sentence(&session), heading, "{name}, seed {seed}");
         let (view, commentary) = Simulation::narrated_view(&session, false);
         let facts = commentary.client.map(|client| {
             let all = session.run().simulation().scene_details().replicas;
@@ -140,10 +149,7 @@ fn stops_of(name: &str, seed: u64) -> Vec<(String, String)> {
             let results: Vec<_> = client.requests.iter().map(|it| &it.result).collect();
             format!("leaders have {values:?}, the client has {results:?}")
         });
-        (
-            step.caption.text.replace("**", ""),
-            format!("{}: {}", step.caption.id, facts.unwrap_or_default()),
-        )
+        (heading.replace("**", ""), format!("{}: {}", stop.id, facts.unwrap_or_default()))
     });
     stops.collect()
 }
@@ -152,22 +158,19 @@ fn stops_of(name: &str, seed: u64) -> Vec<(String, String)> {
 #[test]
 fn the_facts_at_each_stop_are_the_same_on_every_seed_and_up_to_date() {
     let mut text = String::new();
-    for lesson in lessons_of_rules() {
-        for name in
-            [lesson.name].into_iter().chain(lesson.rule.as_ref().map(|it| &*it.name_without))
-        {
-            let stops = stops_of(name, 7);
+    for lesson in small_lessons() {
+        let first = article(lesson, 7);
+        let others: Vec<_> = SEEDS.map(|seed| (article(lesson, seed), seed)).collect();
+        for (run, name) in first.runs.iter().enumerate() {
+            let stops = stops_of(&first, run, 7);
             writeln!(text, "{name}").expect("text");
             for (sentence, facts) in &stops {
                 writeln!(text, "  {sentence}\n      {facts}").expect("text");
-                assert!(sentence.chars().count() <= 75, "the page has three lines: {sentence}");
+                assert!(sentence.chars().count() <= 80, "lecture view has two lines: {sentence}");
             }
-            // Figure 8 has three elections.
-            let stops_max = if lesson.name == "why-old-term" { 10 } else { 8 };
-            assert!(stops.len() <= stops_max || lesson.rule.is_none(), "{name}");
             assert!(stops[stops.len() - 1].1.starts_with("ending"), "{name}");
-            for seed in SEEDS {
-                let other = stops_of(name, seed);
+            for (article, seed) in &others {
+                let other = stops_of(article, run, *seed);
                 assert!(
                     other.iter().map(|it| &it.1).eq(stops.iter().map(|it| &it.1)),
                     "{name}, seed {seed}: {other:#?}"
@@ -178,74 +181,84 @@ fn the_facts_at_each_stop_are_the_same_on_every_seed_and_up_to_date() {
     compare_with_golden("lessons.txt", &text);
 }
 
-/// The answer that is right with the rule, and the one without it.
+/// The right answer to each question of a lesson.
 const RIGHT_ANSWERS: &[(&str, &[&str])] = &[
+    ("one-server", &["10"]),
+    ("copies-disagree", &["20, whichever node it asks"]),
     ("one-write", &["10, from another node"]),
     ("why-majority", &["20", "10: the 20 is lost"]),
-    ("why-flush", &["20", "10"]),
-    ("why-serial", &["20: the last request wins", "10: the last entry wins"]),
-    ("why-random", &["Yes, one follower is elected", "No, neither follower wins"]),
+    ("election", &["n1 becomes a follower"]),
+    ("why-random", &["No, neither follower wins"]),
     ("why-vote", &["Only n1", "Both n1 and n3"]),
-    ("why-pre-vote", &["It is done at once", "It waits for an election"]),
-    ("why-read", &["20, from the new leader", "10, from n1"]),
+    ("why-pre-vote", &["It waits for an election"]),
+    ("log-repair", &["I refuse", "I accept"]),
     ("why-log-check", &["n2, because it has the 20", "n3, because it asks first"]),
     ("why-old-term", &["It is overwritten", "10"]),
-    ("why-three", &["Yes, at once", "No, it keeps waiting"]),
+    ("why-flush", &["20", "10"]),
+    ("snapshots", &["The leader sends its snapshot"]),
+    ("linearizable", &["10, and that is correct"]),
+    ("why-read", &["20, from the new leader", "10, from n1"]),
+    ("why-serial", &["20: the last request wins", "10: the last entry wins"]),
+    ("why-three", &["No, it keeps waiting"]),
     ("why-joint", &["One side", "Both sides"]),
     ("why-route", &["10", "Nothing: the key looks empty"]),
     ("why-epoch", &["20", "10"]),
-    ("why-atomic-split", &["10", "It gets no answer"]),
+    ("why-atomic-split", &["It gets no answer"]),
+    ("cross-shard", &["70"]),
 ];
 
 #[test]
-fn each_run_asks_once_and_bears_out_one_answer() {
-    assert!(lessons_of_rules().map(|it| it.name).eq(RIGHT_ANSWERS.iter().map(|it| it.0)));
-    for (lesson, answers) in RIGHT_ANSWERS {
-        for (name, right) in [lesson.to_string(), format!("{lesson}-off")].iter().zip(*answers) {
-            for seed in SEEDS {
-                let commentary = Simulation::commentary(&play_lesson(name, seed));
-                let prediction = commentary.prediction.expect(name);
-                let results = prediction.answers.iter().zip(&prediction.results);
-                let borne_out: Vec<_> = results.filter(|it| it.1.0).map(|it| it.0).collect();
-                assert_eq!(borne_out, [right], "{name}, seed {seed}");
-                assert!(
-                    prediction.results.iter().all(|it| !it.1.is_empty()),
-                    "{name}, seed {seed}"
-                );
-
-                let asks: Vec<_> = commentary.steps.iter().filter(|it| it.awaits_reader).collect();
-                assert_eq!(asks.len(), 1, "{name}");
-                let mut session = Session::new(&options(name, seed)).expect(name);
-                let at = SeekTarget::Time(asks[0].holds_ns.expect("known") + 1);
-                session.advance(at, StopConditions::default(), || true).expect("accepted");
-                let open = Simulation::commentary(&session).prediction.expect(name);
-                assert_eq!(open.results, [], "{name}, seed {seed}: the answer is not known yet");
-            }
+fn each_question_has_one_right_answer_on_every_seed() {
+    for (name, seed) in small_lessons().flat_map(|name| SEEDS.map(move |seed| (name, seed))) {
+        let questions = article(name, seed).sections.into_iter().filter_map(|it| it.question);
+        let mut right = Vec::new();
+        for question in questions {
+            assert!(
+                question.answers.iter().all(|it| !it.2.is_empty()),
+                "{name}: each has a reason"
+            );
+            right.extend(question.answers.into_iter().filter(|it| it.1).map(|it| it.0));
+            let known = RIGHT_ANSWERS.iter().find(|it| it.0 == name);
+            assert!(known.is_some() || right.len() == 1, "{name}, seed {seed}: {right:?}");
+        }
+        if let Some((_, expected)) = RIGHT_ANSWERS.iter().find(|it| it.0 == name) {
+            assert_eq!(right, *expected, "{name}, seed {seed}");
         }
     }
 }
 
-#[test]
-fn the_endings_side_by_side_are_those_of_the_two_runs() {
-    for (name, _) in HARMS {
-        let runs = [name.to_string(), format!("{name}-off")];
-        let endings = Lesson::endings(&options(name, 3)).expect(name);
-        assert_eq!(Lesson::endings(&options(&runs[1], 3)).expect(name), endings);
-        assert_ne!(endings[0], endings[1]);
-        for (run, ending) in runs.iter().zip(endings) {
-            let client = Simulation::commentary(&play_lesson(run, 3)).client.expect(name);
-            let last = client.requests.last().expect(name);
-            assert!(ending[0].contains(&last.result), "{run}: {ending:?}, {last:?}");
+fn links_in(prose: &[Prose]) -> Vec<&str> {
+    let mut links = Vec::new();
+    for it in prose {
+        if let Prose::Element { link, children, .. } = it {
+            links.push(link.as_str());
+            links.extend(links_in(children));
         }
+    }
+    links
+}
+
+#[test]
+fn the_contents_list_every_file_under_its_title() {
+    let course = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("../course");
+    let files = [course.clone(), course.join("scenarios")].into_iter().flat_map(|folder| {
+        std::fs::read_dir(folder).expect("a folder").map(|it| it.expect("a file").path())
+    });
+    for file in files.filter(|it| it.is_file() && !it.ends_with("README.md")) {
+        let name = file.file_stem().and_then(|it| it.to_str()).expect("a name");
+        let text = std::fs::read_to_string(&file).expect(name);
+        let scenario = Scenario::parse(&text).unwrap_or_else(|error| panic!("{name}: {error}"));
+        assert_eq!(CourseUnit::of_run(name).expect(name).title, scenario.view().title);
     }
 }
 
 #[test]
-fn the_course_has_every_lesson_and_challenge() {
-    let course: Vec<_> = CourseUnit::all().map(|it| it.name).collect();
-    let lessons = LESSONS.iter().map(Lesson::view);
-    let others = lessons.map(|it| it.name).chain(CHALLENGES.iter().map(Challenge::name));
-    assert!(course.iter().copied().filter(|it| !it.is_empty()).eq(others));
+fn the_summary_links_to_the_run_without_each_rule() {
+    let sections = article("rules", 7).sections;
+    let links = sections.iter().flat_map(|it| links_in(&it.body));
+    let runs: Vec<_> = links.filter_map(|it| it.strip_prefix("#scenario=")).collect();
+    assert!(runs.iter().all(|name| Scenario::named(name).is_some()), "{runs:?}");
+    assert!(HARMS.iter().all(|it| runs.contains(&&*format!("{}-off", it.0))), "{runs:?}");
 }
 
 /// The stage reads a follower's timeout from a copy of OpenRaft's random stream.
@@ -266,16 +279,22 @@ fn the_timer_that_runs_out_first_on_the_stage_is_the_one_that_fires() {
 }
 
 #[test]
-fn a_script_can_use_each_switch() {
+fn a_script_names_each_planted_bug_as_its_lesson_does() {
     let mut plants = Vec::new();
-    for lesson in LESSONS.iter().map(Lesson::view) {
-        let Some(rule) = lesson.rule else { continue };
-        let file = ScriptFile::parse(&rule.option).expect(lesson.name);
-        let switched = file.options_from(&options(lesson.name, 7)).expect(lesson.name);
-        assert_eq!(switched, options(&rule.name_without, 7));
-        plants.extend(switched.plant);
+    for (name, _) in HARMS {
+        let options = options(&format!("{name}-off"), 7);
+        let Some(plant) = options.plant else { continue };
+        let alone = Session::new(&options.with_scenario("")).expect(name);
+        assert_eq!(Simulation::commentary(&alone).rule_off, Some(article(name, 7).switch));
+        plants.push(plant);
     }
-    assert_eq!(plants, Plant::OF_LESSONS);
+    assert!(Plant::OF_LESSONS.iter().all(|it| plants.contains(it)), "{plants:?}");
+}
+
+#[test]
+fn a_recording_that_names_the_first_run_but_lacks_the_rule_is_the_second() {
+    let options = options("why-flush-off", 7).with_scenario("why-flush");
+    assert_eq!(Scenario::of(&options).expect("it is built in").name(), "why-flush-off");
 }
 
 #[test]
@@ -301,13 +320,13 @@ fn every_export_says_that_a_rule_is_off() {
 
 #[test]
 fn after_another_command_a_lesson_tells_only_what_is_true_in_any_run() {
-    let mut session = Session::new(&options("why-majority-off", 7)).expect("valid");
+    let mut session = Session::new(&options("why-majority", 7)).expect("valid");
     session
         .advance(SeekTarget::Time(205_000_000), StopConditions::default(), || true)
         .expect("accepted");
     session.submit(Command::Heal).expect("accepted");
     let steps = Simulation::commentary(&play(session)).steps;
-    let own = steps.iter().filter(|it| matches!(it.topic, "lesson" | "verdict"));
+    let own = steps.iter().filter(|it| it.topic == "lesson");
     assert_eq!(own.map(|it| &*it.caption.id).collect::<Vec<_>>(), ["first"]);
     assert!(steps.iter().any(|it| it.caption.text.starts_with("Key 3 is **20**")), "{steps:#?}");
 }

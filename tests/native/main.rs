@@ -36,6 +36,7 @@ mod gray_failures;
 mod hot_shards;
 mod leaks;
 mod lease_reads;
+mod lesson_files;
 mod lessons;
 mod merges;
 mod narrator;

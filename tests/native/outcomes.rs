@@ -4,9 +4,10 @@
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
 
+use crate::run::gallery;
 use serde_json::json;
 use shardscope_sim::view::{Availability, View};
-use shardscope_sim::{Options, SCENARIOS, SeekTarget, Session, StopConditions, StopReason};
+use shardscope_sim::{Options, SeekTarget, Session, StopConditions, StopReason};
 
 use crate::golden::compare_with_golden;
 
@@ -183,8 +184,8 @@ fn the_thumbnails_in_the_gallery_are_up_to_date() {
          /** @type {Record<string, import('../types.d.ts').ScenarioOutcome>} */\nexport const OUTCOMES = {\n",
     );
     let four = outcome_of("phases", &Options::seeded(SEED), Some(phases));
-    let scenarios = SCENARIOS.iter().map(|s| (s.name, outcome_of(s.name, &s.options(SEED), None)));
-    for (name, outcome) in [("", four)].into_iter().chain(scenarios) {
+    let scenarios = gallery().map(|s| (s.name(), outcome_of(&s.name(), &s.options(SEED), None)));
+    for (name, outcome) in [(String::new(), four)].into_iter().chain(scenarios) {
         writeln!(text, "  '{name}': {outcome},").expect("text");
     }
     text.push_str("};\n");

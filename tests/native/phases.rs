@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use shardscope_sim::{Budget, Command, Condition, NodeId, Options, SCENARIOS, Simulation};
+use shardscope_sim::{Budget, Command, Condition, NodeId, Options, Scenario, Simulation};
 
 const LIMIT: Duration = Duration::from_secs(20);
 
@@ -55,7 +55,7 @@ fn no_phase_waits_for_a_node_that_it_does_not_need() {
 /// If the options keep the shard from becoming hot, phase 1 still completes, and the others follow.
 #[test]
 fn the_first_phase_ends_without_a_hot_shard() {
-    let finds = SCENARIOS.iter().find(|scenario| scenario.finds.is_some());
+    let finds = Scenario::named("stale-lease-read");
     let stale_lease = finds.expect("one scenario violates a property").options(7);
     for options in [
         stale_lease,

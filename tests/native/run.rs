@@ -2,10 +2,15 @@
 
 use std::time::Duration;
 
-use shardscope_sim::{Error, Options, ScriptFile, Simulation};
+use shardscope_sim::{Error, Options, Scenario, ScriptFile, Simulation};
 
 /// Longer than any wait for an event in these scripts.
 const LIMIT: Duration = Duration::from_secs(30);
+
+/// The scenarios of the page's gallery.
+pub(crate) fn gallery() -> impl Iterator<Item = Scenario> {
+    Scenario::gallery().map(|it| Scenario::named(&it.name).expect("its file is valid"))
+}
 
 /// Runs a script in a new cluster. Every command must be accepted, and every property must hold.
 #[track_caller]

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use shardscope_sim::{
-    Budget, NodeId, Options, ReadFrom, ReadPolicy, SCENARIOS, ScriptFile, Simulation,
+    Budget, NodeId, Options, ReadFrom, ReadPolicy, Scenario, ScriptFile, Simulation,
 };
 
 use crate::run::try_run;
@@ -92,19 +92,19 @@ fn a_wrong_option_is_refused_with_its_line_and_a_suggestion() {
 /// seed.
 #[test]
 fn a_shared_script_has_the_same_violation() {
-    let scenario = SCENARIOS.iter().find(|scenario| scenario.finds.is_some());
+    let scenario = Scenario::named("stale-lease-read");
     let scenario = scenario.expect("one scenario violates a property");
     for seed in [7, 8, 9] {
         let own = Options { scenario: String::new(), ..scenario.options(seed) };
-        let shared = ScriptFile::complete(scenario.script, &own).expect("the script is valid");
-        let [first, second] = [(scenario.script, &own), (&*shared, &Options::default())]
+        let shared = ScriptFile::complete(scenario.script(), &own).expect("the script is valid");
+        let [first, second] = [(scenario.script(), &own), (&*shared, &Options::default())]
             .map(|(text, base)| try_run(base, text).expect(text));
         assert_eq!(first.digest(), second.digest(), "{shared}");
         assert_ne!(second.violations(), [], "{shared}");
         let recorded = ScriptFile::format_recording(&first.recording());
         let again =
             try_run(&Options::default(), &(recorded + "wait 4 s")).expect("it was recorded");
-        assert_eq!(again.violations().first().map(|found| found.id), scenario.finds);
+        assert_eq!(again.violations().first().map(|found| found.id), scenario.finds());
     }
 }
 

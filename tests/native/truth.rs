@@ -338,7 +338,7 @@ fn a_crash_during_a_split_has_an_outage() {
     let scenario = Scenario::named("crash-in-split").expect("it is built in");
     for seed in SEEDS {
         let mut run = Simulation::new(&scenario.options(seed)).expect("valid options");
-        let script = Script::parse(scenario.script).expect("it can be read");
+        let script = Script::parse(scenario.script()).expect("it can be read");
         script.run(&mut run, LIMIT).expect("no command is refused");
         let view = run.view();
         let longest_ns = view.shards.iter().map(|shard| shard.longest_gap_ns).max();

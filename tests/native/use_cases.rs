@@ -12,7 +12,7 @@ const LIMIT: Duration = Duration::from_secs(30);
 /// figures are taken, and at its end.
 fn run_scenario(name: &str, seed: u64, before: usize) -> [View; 2] {
     let scenario = Scenario::named(name).expect("it is in the gallery");
-    let steps = Script::parse(scenario.script).expect(name).steps;
+    let steps = Script::parse(scenario.script()).expect(name).steps;
     let mut simulation = Simulation::new(&scenario.options(seed)).expect(name);
     let (first, rest) = steps.split_at(before);
     let views = [first, rest].map(|steps| {

@@ -1,38 +1,33 @@
 // The lessons that compare two choices, and the sites of the scene.
 
 import { expectAccessible } from './axe.js';
-import { answersOf, button, expect, finishLesson, open, test } from './scope.js';
+import { button, expect, finishLesson, open, test } from './scope.js';
 
-test('a choice is switched on after its first run, and both results stand side by side', async ({
+test('a choice is switched on after its first run, and the text has both results', async ({
   page,
 }) => {
   await open(page, '?speed=100#scenario=more-replicas');
-  const [choice, endings] = [page.getByTestId('rule'), page.getByTestId('endings')];
-  await expect(choice).toHaveAttribute('aria-checked', 'false');
+  const [choice, results] = [page.getByTestId('rule'), page.getByTestId('result')];
   await finishLesson(page);
-  await expect(page.getByTestId('result')).toContainText('Not quite');
-  await expect(endings).toHaveText(
-    /Five replicas15\d → 12\d requests\/sSurvives two crashesThree shards\?/,
-  );
-
-  await page.getByRole('button', { name: /^Add shards instead The same/ }).click();
+  await expect(choice).toHaveAttribute('aria-checked', 'false');
+  await page.getByRole('button', { name: 'Compare Add shards instead' }).click();
   await expect(choice).toHaveAttribute('aria-checked', 'true');
   await finishLesson(page);
-  await expect(page.getByTestId('result')).toContainText('You were right');
-  await expect(endings).toHaveText(/Three shards15\d → 2\d\d requests\/sSurvives one crash/);
+  await expect(results).toHaveText([/^Not quite/, /^You were right/]);
+  await expect(page.locator('#article')).toContainText(
+    /Five replicas are slower: 12\d requests.*Three shards are faster: 2\d\d requests/s,
+  );
   await expect(page.getByTestId('safety')).not.toContainText('rule is off');
   await expect(page.locator('#course small')).toHaveText(/^1\//);
 });
 
 test('one click switches a site off, and another one on', async ({ page }) => {
   await open(page, '?speed=100#scenario=three-data-centres');
-  await expect(answersOf(page).first()).toBeVisible();
   await expect(page.locator('.site text')).toHaveText([
     /site 1 · near 1 client/,
     'site 2',
     'site 3',
   ]);
-  await finishLesson(page);
   const down = page.locator('.layer-heads .down .name');
 
   await button(page, 'Crash n3').click();

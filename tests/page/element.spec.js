@@ -10,7 +10,7 @@ import { fileURLToPath } from 'node:url';
 
 import { expect, test } from '@playwright/test';
 
-import { answersOf } from './scope.js';
+import { answersOf, reachQuestion, stepUntil } from './scope.js';
 
 /** @import { Page } from '@playwright/test' */
 /** @import { AddressInfo } from 'node:net' */
@@ -151,7 +151,9 @@ test('slides go through a scenario caption by caption', async ({ page, baseURL }
 
 test('a lesson asks its question in a slide, and `next` skips it', async ({ page }) => {
   const { element, inside } = await openSlides(page, 'scenario="why-old-term" speed="10"');
+  await reachQuestion(inside);
   await answersOf(inside).first().click();
+  await stepUntil(inside, () => inside.getByTestId('result').isVisible());
   await expect(inside.getByTestId('result')).toContainText('Not quite.');
   await element.evaluate((slide) => slide.setAttribute('scenario', 'why-old-term-off'));
   await expect(answersOf(inside)).toHaveText(['20', '10', 'It gets no answer']);

@@ -48,6 +48,8 @@ test('a script runs from a file', async ({ page }) => {
   await expect(columnOf(page, 1)).toHaveText('n1 down');
   await drop(page, 'script.txt', Buffer.from('phase 1\ncraash n1'));
   await expect(page.locator('#problem')).toContainText('did you mean "crash"');
+  await drop(page, 'script.txt', Buffer.from('say "Größe"', 'latin1'));
+  await expect(page.locator('#problem')).toContainText('save it as UTF-8');
   // A script can have any name, so "Open a file" must offer all files.
   await expect(page.locator('#open-file')).not.toHaveAttribute('accept');
 });

@@ -151,7 +151,7 @@ test('the headline of a scenario changes when a command moves the leader', async
   await openTab(page, 'Script');
   await page.getByRole('textbox', { name: 'Script' }).fill('transfer_leader shard_a n1\nwait 1 s');
   await button(page, 'Run it now').click();
-  await expect(headline).toHaveText(/^n1 serves all 200 keys/);
+  await expect(headline).toHaveText('n1 now leads shard_a.');
 });
 
 test('a scenario that plays on shows its last caption', { tag: '@nightly' }, async ({ page }) => {

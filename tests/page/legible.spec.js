@@ -8,6 +8,7 @@ import {
   finishLesson,
   open,
   openTab,
+  reachQuestion,
   runPhases,
   showEverything,
   test,
@@ -68,7 +69,7 @@ for (const { query, run, sizes } of WALKS) {
     await open(page, `?speed=100${query}${run && `#scenario=${run}`}`);
     await (run ? finishLesson(page) : runPhases(page, 4));
     const [headline, previous] = [page.locator('#headline'), button(page, 'Previous sentence')];
-    await expect(headline).toHaveAttribute('data-caption', run ? 'ending' : 'won-back');
+    if (!run) await expect(headline).toHaveAttribute('data-caption', 'won-back');
     await button(page, 'Play').waitFor();
     const faults = [];
     for (;;) {
@@ -77,6 +78,9 @@ for (const { query, run, sizes } of WALKS) {
       faults.push(...(await faultsAt(page, stop, sizes)));
       if (await previous.isDisabled()) break;
       await previous.click();
+      await expect(headline).not.toHaveAttribute('aria-busy');
+      // Before the first stop of a second run comes the first run, which has its own test.
+      if (run && !page.url().endsWith(run)) break;
     }
     expect(faults).toEqual([]);
   });
@@ -93,7 +97,7 @@ const PANEL_SIZES = [LAPTOP, ...SIZES.slice(0, 4)];
  */
 async function openScenario(page, name) {
   await open(page, `?speed=100#scenario=${name}`);
-  await page.locator('#headline[data-caption]:not([aria-busy])').waitFor();
+  await page.locator('#headline[data-caption]:not([aria-busy])').waitFor({ state: 'attached' });
   await page.locator('#next:not([aria-disabled])').waitFor();
   await button(page, 'Play').waitFor();
 }
@@ -106,7 +110,10 @@ const RUNS = {
     await expect(page.locator('#headline')).toHaveAttribute('data-caption', 'won-back');
     await button(page, 'Play').waitFor();
   },
-  "a lesson's question": (page) => openScenario(page, 'why-joint-off'),
+  "a lesson's question": async (page) => {
+    await openScenario(page, 'why-joint-off');
+    await reachQuestion(page);
+  },
   "a lesson's ending": async (page) => {
     await openScenario(page, 'why-joint-off');
     await finishLesson(page);
@@ -120,6 +127,8 @@ for (const [name, start] of Object.entries(RUNS)) {
   test(`${name} is legible with each panel open`, { tag: '@nightly' }, async ({ page }) => {
     test.slow();
     await start(page);
+    // A lesson shows the tabs only on request, but keeps them while a panel is open.
+    if (await page.locator('#article').isVisible()) await page.keyboard.press('f');
     const tabs = await page.getByRole('tab').allTextContents();
     const faults = [];
     for (const view of ['plain', 'everything']) {
@@ -137,6 +146,7 @@ for (const [name, start] of Object.entries(RUNS)) {
 
 test('an open panel and the story do not overlap', async ({ page }) => {
   await openScenario(page, 'more-shards');
+  await page.keyboard.press('f');
   const faults = [];
   for (const tab of ['Numbers', 'Messages']) {
     await openTab(page, tab);

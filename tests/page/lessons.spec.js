@@ -2,7 +2,16 @@
 
 import { readFile } from 'node:fs/promises';
 import { expectAccessible } from './axe.js';
-import { button, expect, finishLesson, open, openTab, showEverything, test } from './scope.js';
+import {
+  button,
+  expect,
+  finishLesson,
+  open,
+  openTab,
+  showEverything,
+  stepUntil,
+  test,
+} from './scope.js';
 
 /** @param {import('@playwright/test').Page} page */
 const lastRequest = (page) => page.locator('.exchange').last();
@@ -71,17 +80,22 @@ test('"Why?" opens the lesson of a sentence, and Back returns to it', { tag: '@n
   }
 });
 
-test('the first view offers the introduction, which leads back to the four phases', async ({
+test('the first view offers the first lesson, which shows only what it has introduced', async ({
   page,
 }) => {
   await open(page, '?speed=10');
-  await page.getByRole('link', { name: 'New to Raft? Follow one write' }).click();
-  await finishLesson(page);
-  await expect(page.locator('#captions')).toContainText(
-    /log.*copy.*2 of 3.*applies.*done.*crashes.*survived.*one queue/,
-  );
-  await page.getByRole('link', { name: 'Or split the shard now' }).click();
-  await expect(page.locator('body')).toHaveAttribute('data-phase', '1');
+  await page.getByRole('link', { name: 'New to Raft? What is wrong with one server?' }).click();
+  await expect(page.locator('#article h2')).toHaveText('What is wrong with one server?');
+  await stepUntil(page, async () => {
+    const texts = page.locator('p:not(.hidden), h3, text, button').filter({ visible: true });
+    const shown = await texts.allTextContents();
+    expect(shown.join(' ')).not.toMatch(/leader|\bterm\b|\blog\b|shard_|\(\)|seed/i);
+    return false;
+  });
+  await expect(mainButton(page, 'Next lesson')).toBeVisible();
+  await showEverything(page);
+  await expect(page.locator('.stage')).toContainText('term');
+  await expect(page.locator('#article')).toBeVisible();
 });
 
 test("a script can use a lesson's switch, but no other planted bug", async ({ page }) => {
@@ -114,7 +128,7 @@ for (const [colorScheme, width, name] of /** @type {const} */ ([
     await page.setViewportSize({ width, height: 720 });
     await open(page, `#scenario=${name}&at=9s`);
     await expectAccessible(page);
-    await page.locator('#explain').click();
+    await button(page, 'Show the code of this rule').click();
     await expect(page.locator('#explain-body del').first()).toBeVisible();
     await expectAccessible(page);
   });
@@ -129,23 +143,11 @@ test('after a lesson, a write by hand is told step by step', async ({ page }) =>
   await page.getByTestId('rule').click();
   await expect(page.getByTestId('rule')).toBeChecked();
   await expect(page.getByText('crash lost')).toHaveCount(0);
+  await button(page, 'Try it yourself').click();
   await button(page, 'Write 30').click();
   await expect(page.locator('#captions')).toContainText(
     /to its log.*copy.*majority.*applies.*has written 30/,
   );
-  await expect(page.locator('#question')).toContainText('with your changes');
-});
-
-test('a lesson has the short answers to its topic', async ({ page }) => {
-  await open(page, '#scenario=why-vote');
-  await page.getByText('Can there be two leaders?').click();
-  await expect(page.getByText('Not in one term')).toBeVisible();
-  const source = await readFile(new URL('../../www/view/questions.js', import.meta.url), 'utf8');
-  const golden = (name = '') => readFile(new URL(`../golden/${name}.txt`, import.meta.url), 'utf8');
-  const lessons = (await golden('lessons')) + (await golden('choices'));
-  const names = [...source.matchAll(/^ {4}'([a-z-]*)',$/gm)].map(([, name]) => name);
-  expect(names.length).toBeGreaterThan(15);
-  expect(['classroom', ...(lessons.match(/^[\w-]+/gm) ?? [])]).toEqual(
-    expect.arrayContaining(names),
-  );
+  await expect(page.locator('#headline')).toBeVisible();
+  await expect(page.locator('#article [aria-current]')).toHaveCount(0);
 });

@@ -68,10 +68,10 @@ for (const address of ['?seed=11', '?shards=4', '#scenario=one-write', '#at=1s']
 
 test('a lesson that is chosen during the download hides the first view', async ({ page }) => {
   const finish = await openWithoutEngine(page, '');
-  await page.getByRole('link', { name: /Follow one write/ }).click();
+  await page.getByRole('link', { name: /New to Raft/ }).click();
   await expect(page.locator('#scene')).toHaveCSS('opacity', '0');
   await finish();
-  await expect(page.locator('#place')).toContainText('One write');
+  await expect(page.locator('#place')).toContainText('Copies');
   await expect(page.locator('#scene')).toHaveCSS('opacity', '1');
 });
 

@@ -41,17 +41,17 @@ async function goOn(page, press) {
 
 test('Page Down alone leads through all units', { tag: '@nightly' }, async ({ page }) => {
   test.setTimeout(900_000);
-  await open(page, '?speed=100#scenario=one-write');
+  await open(page, '?speed=100#scenario=one-server');
   await comeToRest(page);
   const units = new Set();
   while (!(await button(page, 'What else can happen?').isVisible())) {
     await goOn(page, () => page.keyboard.press('PageDown'));
     // The four phases show no place.
     units.add(
-      Number(/(\d+) of 23/.exec((await page.locator('#place').textContent()) ?? '')?.[1] ?? 13),
+      Number(/(\d+) of 31/.exec((await page.locator('#place').textContent()) ?? '')?.[1] ?? 20),
     );
   }
-  expect([...units]).toEqual(Array.from({ length: 23 }, (_, i) => i + 1));
+  expect([...units]).toEqual(Array.from({ length: 31 }, (_, i) => i + 1));
 });
 
 test('Page Down and the main button go the same way through a lesson', { tag: '@nightly' }, async ({
@@ -63,9 +63,8 @@ test('Page Down and the main button go the same way through a lesson', { tag: '@
     () => page.locator('#next').click(),
   ]) {
     await open(page, '?speed=100#scenario=why-majority');
-    await page.getByTestId('prediction').waitFor();
     const headlines = [];
-    while (await page.getByTestId('rule').isChecked()) {
+    while (!page.url().endsWith('-off')) {
       await goOn(page, press);
       headlines.push(await page.locator('#headline').textContent());
     }

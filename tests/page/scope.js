@@ -196,12 +196,42 @@ export function answersOf(page) {
 }
 
 /**
- * Gives the first answer to a lesson's question, and waits for the end of the lesson.
+ * Goes through the run of a lesson with the main button, until `isThere` says so or the run has ended.
+ * @param {Page | import('@playwright/test').FrameLocator} page
+ * @param {() => Promise<boolean>} isThere
+ */
+export async function stepUntil(page, isThere) {
+  const next = page.locator('#next');
+  for (;;) {
+    await expect(next).not.toHaveAttribute('aria-disabled');
+    await expect(page.locator('#headline')).not.toHaveAttribute('aria-busy');
+    await expect(page.locator('#play')).toHaveText('Play');
+    if (await isThere()) return;
+    await expect(page.locator('#headline')).not.toHaveAttribute('aria-busy');
+    if (!/^(Next|Just show me)$/.test((await next.locator('strong').textContent()) ?? '')) return;
+    await next.click();
+  }
+}
+
+/**
+ * Goes on to the next question of a lesson.
+ * @param {Page | import('@playwright/test').FrameLocator} page
+ */
+export function reachQuestion(page) {
+  return stepUntil(page, async () => (await page.locator('body.asking').count()) > 0);
+}
+
+/**
+ * Goes to the end of a lesson's run, and gives the first answer to each question.
  * @param {Page} page
  */
-export async function finishLesson(page) {
-  await answersOf(page).first().click();
-  await expect(page.locator('#headline')).toHaveAttribute('data-caption', 'ending');
+export function finishLesson(page) {
+  return stepUntil(page, async () => {
+    if ((await page.locator('body.asking').count()) === 0) return false;
+    await answersOf(page).first().click();
+    await expect(page.locator('body')).not.toHaveClass(/asking/);
+    return false;
+  });
 }
 
 /** A phone, a laptop and a frame. */

@@ -24,7 +24,7 @@ export function screenOf(page) {
       sceneSize: document.querySelector('.chip')?.closest('svg')?.getAttribute('viewBox'),
       headline: texts('#headline'),
       verdict: hasVerdict ? texts('[data-testid=checks] li') : '',
-      answer: texts('[data-testid=prediction] p, [data-testid=result], #outcome .pending'),
+      answer: texts('[data-testid=prediction] p, [data-testid=result]'),
       mainButton: texts('#next'),
       problem: texts('#problem:not([hidden]) p'),
     };

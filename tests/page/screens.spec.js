@@ -1,6 +1,16 @@
 // What one sees is true and can be reached on every screen: phones, zoomed laptops, and frames.
 
-import { atSize, button, expect, open, openTab, runPhases, showEverything, test } from './scope.js';
+import {
+  atSize,
+  button,
+  expect,
+  open,
+  openTab,
+  reachQuestion,
+  runPhases,
+  showEverything,
+  test,
+} from './scope.js';
 
 /** @import { Locator, Page } from '@playwright/test' */
 
@@ -173,7 +183,8 @@ for (const [width, height] of /** @type {const} */ ([
   const title = `with a panel open, the main button and playback stay in reach at ${width} × ${height}`;
   test(title, atSize(width, height), async ({ page }) => {
     await open(page, '?speed=100#scenario=why-joint-off');
-    await page.getByTestId('prediction').waitFor();
+    await reachQuestion(page);
+    await page.keyboard.press('f');
     await openTab(page, 'Messages');
     await page.setViewportSize({ width, height });
     for (const isDetailed of [false, true]) {

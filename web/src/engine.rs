@@ -10,10 +10,10 @@ use shardscope_sim::view::{
     Interruption, MarkedEvent, MessageDiagram, OperationsView, ScenarioView, View,
 };
 use shardscope_sim::{
-    Challenge, Check, CommandReference, Commentary, CourseUnit, Key, Lesson, Load, NodeId,
-    OPENRAFT_VERSION, Options, Question, Reading, Recording, ReplayPlan, SCENARIOS, SOURCE_DIGEST,
-    Scenario, SceneDetails, Script, ScriptFile, SeekPlan, Session, ShardId, Simulation,
-    TestAssertions, VERSION,
+    Article, Challenge, Check, CommandReference, Commentary, CourseUnit, Key, Load, NodeId,
+    OPENRAFT_VERSION, Options, Question, Reading, Recording, ReplayPlan, SOURCE_DIGEST, Scenario,
+    SceneDetails, Script, ScriptFile, SeekPlan, Session, ShardId, Simulation, TestAssertions,
+    VERSION,
 };
 use wasm_bindgen::prelude::*;
 use web_sys::WorkerGlobalScope;
@@ -81,8 +81,8 @@ impl Host for Engine {
         let mut options = Options::seeded(seed);
         if let Some(name) = start.scenario {
             // `Session::new` refuses an unknown name.
-            options = Lesson::options_without_rule(&name, seed)
-                .or_else(|| Some(Scenario::named(&name)?.options(seed)))
+            options = Scenario::named(&name)
+                .map(|it| it.options(seed))
                 .or_else(|| Some(Challenge::named(&name)?.options(seed)))
                 .unwrap_or(Options { scenario: name, ..options });
         }
@@ -104,8 +104,13 @@ impl Host for Engine {
         self.simulation().options().clone().with_scenario("")
     }
 
-    fn setup_script(&self) -> &str {
-        Scenario::setup_script(self.simulation().options())
+    fn setup_script(&self) -> String {
+        Scenario::of(self.simulation().options()).map(|it| it.setup_script()).unwrap_or_default()
+    }
+
+    fn check_lesson(options: &Options) -> Result<(), CallError> {
+        let article = Scenario::of(options).map(|it| Article::play(&it, options.seed));
+        article.filter(|it| !it.mistake.is_empty()).map_or(Ok(()), |it| Err(it.mistake.into()))
     }
 }
 
@@ -160,9 +165,17 @@ shardscope_engine::declare_calls! {
             }
         }
 
-        /// What the clients get in each run of the run's lesson. The caller restores the memory afterwards.
-        fn lessonEndings(&mut self) -> Vec<Vec<String>> {
-            Lesson::endings(self.simulation().options())?
+        /// Plays the run's lesson; `null` if it has no article. The caller restores the memory afterwards.
+        fn article(&mut self) -> Option<Article> {
+            let options = self.simulation().options();
+            Scenario::of(options).and_then(|it| Article::of(&it, options.seed))
+        }
+
+        /// Replaces the run by the first or the second one of its lesson.
+        fn startLessonRun(&mut self, run: usize) -> () {
+            let options = self.simulation().options();
+            let scenario = Scenario::of(options).and_then(|it| it.with_run(run));
+            self.0 = Session::new(&scenario.ok_or("this run has no such lesson")?.options(options.seed))?;
         }
 
         /// How long a node of this shard must wait before it times out, so that no lease of a lost leader refuses it.
@@ -299,7 +312,23 @@ shardscope_engine::declare_calls! {
 
         /// The other built-in scenarios.
         fn scenarios() -> Vec<ScenarioView> {
-            SCENARIOS.iter().map(ScenarioView::from).collect()
+            Scenario::gallery().collect()
+        }
+
+        /// The file below `course/` that a built-in scenario needs; `null` if the engine has it, or needs none.
+        fn missingFile(scenario: String) -> Option<String> {
+            CourseUnit::of_run(&scenario).filter(|it| it.text().is_none()).map(|it| it.path.into())
+        }
+
+        /// Gives the engine that file.
+        fn addFile(path: String, text: String) -> () {
+            Scenario::parse(&text).map_err(|_| format!("the file {path} is damaged"))?;
+            CourseUnit::add_file(path, text);
+        }
+
+        /// The name of the scenario of a saved, a shared or a recorded run; '' if it has none.
+        fn scenarioOf(recording: String) -> String {
+            Session::from_text(&recording).map_or(String::new(), |it| it.0.run().simulation().options().scenario.clone())
         }
 
         /// The versions of ShardScope and OpenRaft.

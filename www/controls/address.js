@@ -83,8 +83,13 @@ export class Address {
     const fragment = hasName
       ? `${start || 'phases'}&${describeBookmark(run.bookmark)}&v=${state.versions?.engine}`
       : await pack(await this.session.sharedText(run));
-    const [page] = location.href.split(/[?#]/, 1);
-    return `${page}${query}#${fragment}`;
+    return `${pageAddress()}${query}#${fragment}`;
+  }
+
+  /** A link to the start of the run; '' if no address reproduces it. */
+  linkToStart() {
+    const { state } = this.store;
+    return state.startOptions ? pageAddress() + addressOf(state, location.search) : '';
   }
 
   /** @param {string} hash */
@@ -107,6 +112,8 @@ export class Address {
     }
   }
 }
+
+const pageAddress = () => location.href.split(/[?#]/, 1).join();
 
 /**
  * Changes whenever a link would.

@@ -3,6 +3,7 @@
 
 import { byId } from '../dom.js';
 import { captionsOf, ENDING, isStop, momentOf, statementOf } from '../view/headline.js';
+import { placeOf } from '../view/lesson.js';
 import { continuationOf, nextAction } from '../view/next-action.js';
 import { seenCaptions } from '../view/story.js';
 
@@ -26,6 +27,9 @@ export class CaptionSteps {
     this.lastMove = Promise.resolve();
     /** Counts cancellations. Each one drops the queued moves. */
     this.cancellations = 0;
+    /** Takes over in a lesson. details.js sets it. */
+    /** @type {import('./lesson-steps.js').LessonSteps | null} */
+    this.lesson = null;
   }
 
   /**
@@ -52,6 +56,7 @@ export class CaptionSteps {
 
   /** @param {1 | -1} by */
   #move(by) {
+    if (placeOf(this.store.state) >= 0) return this.lesson?.move(by);
     const { captions, index } = seenCaptions(this.store.state);
     const nowNs = this.store.state.view?.timeNs ?? 0;
     // A caption about the state can be the headline again after later ones. Those then lie behind it.

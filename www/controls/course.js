@@ -3,6 +3,7 @@
 import { buttonById, byId, setText } from '../dom.js';
 import { remember, remembered } from '../memory.js';
 import { html, nothing, render } from '../vendor/lit-html.js';
+import { placeOf } from '../view/lesson.js';
 import { unitOf } from '../view/next-action.js';
 
 /** @import { Store } from '../state.js' */
@@ -105,7 +106,7 @@ export class Course {
       : html`<p class="resume">You have completed the course.</p>`;
     render(
       html`${start}<div class="course">${chapters}</div>
-        <p class="row ways"><button type="button" @click=${follow('classroom')}>The classroom: stage your own run</button><span class="soft">Ticks stay in this browser.</span></p>`,
+        <p class="row ways"><button type="button" @click=${follow('classroom')}>The classroom: stage your own run</button>${document.body.dataset.course ? html`<a href=${document.body.dataset.course}>Read or print the whole text</a>` : nothing}<span class="soft">Ticks stay in this browser.</span></p>`,
       byId('course-list'),
     );
   }
@@ -115,12 +116,12 @@ export class Course {
 const idOf = ({ name }) => name || PHASES;
 
 /**
- * A lesson is complete at the end of its second run.
+ * A lesson is complete at its last stop.
  * @param {State} state
  */
 function isComplete(state) {
-  const { lesson, challenge, lessonSwitch, steps = [] } = state.commentary ?? {};
-  if (challenge) return Boolean(state.verdict?.isCurrent && state.verdict.result === 'passed');
-  if (!lesson) return state.view?.phase.completed === 4;
-  return (lessonSwitch?.isFlipped ?? true) && steps.some(({ id }) => id === 'ending');
+  const { article, commentary, verdict, view } = state;
+  if (commentary?.challenge) return Boolean(verdict?.isCurrent && verdict.result === 'passed');
+  if (!article) return view?.phase.completed === 4;
+  return placeOf(state) >= article.sections.findLastIndex(({ stop }) => stop);
 }

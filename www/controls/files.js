@@ -29,9 +29,10 @@ const REVOKE_MS = 60_000;
 /**
  * @param {Store} store
  * @param {Session} session
+ * @param {import('./captions.js').CaptionSteps} captions
  * @param {(() => Promise<TestAssertions>) | null} chooseAssertions `null` if there is no Rust test to copy
  */
-export function wireFiles(store, session, chooseAssertions) {
+export function wireFiles(store, session, captions, chooseAssertions) {
   const dialog = byId('share-dialog');
   const input = /** @type {HTMLInputElement} */ (byId('open-file'));
   const span = /** @type {HTMLSelectElement} */ (byId('export-span'));
@@ -44,6 +45,8 @@ export function wireFiles(store, session, chooseAssertions) {
     try {
       const text = await readText(file);
       if (!text.trim()) throw new Error(`${file.name} is empty.`);
+      if (text.includes('\ufffd'))
+        throw new Error(`${file.name} is not UTF-8 text: save it as UTF-8.`);
       if (!/^\s*[[{]/.test(text)) await openScript(session, text);
       else offerVersion(store, await session.openRecording(text), `#${await pack(text)}`);
       store.set({ notice: `Opened ${file.name}` });
@@ -59,6 +62,11 @@ export function wireFiles(store, session, chooseAssertions) {
     const test = chooseAssertions().then((assertions) => session.query('rustTest', assertions));
     if (await copy(test)) store.set({ notice: 'Test copied' });
     else download(await test, '.rs');
+  });
+  buttonById('handout').addEventListener('click', async () => {
+    dialog.hidePopover();
+    const { handoutOf } = await import('./handout.js');
+    save(new Blob([await handoutOf(store, session, captions)]), 'shardscope-handout.html');
   });
   buttonById('open').addEventListener('click', () => input.click());
   dialog.addEventListener('click', async ({ target }) => {

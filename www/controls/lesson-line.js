@@ -4,24 +4,24 @@
 import { byId } from '../dom.js';
 import { html, nothing, render } from '../vendor/lit-html.js';
 import { ENDING, FIRST_VIEW, headlineOf } from '../view/headline.js';
+import { placeOf, showsText } from '../view/lesson.js';
 import { FIRST_CHALLENGE, isClassroom, nextUnitOf } from '../view/next-action.js';
 
 /** @import { Session } from '../session.js' */
-/** @import { Store } from '../state.js' */
 /** @import { State } from '../types.d.ts' */
 /** @import { Address } from './address.js' */
 
 export class LessonLine {
   /**
-   * @param {Store} store
    * @param {Session} session
    * @param {Address} address
    * @param {import('./history.js').BrowserHistory} history
    * @param {import('./course.js').Course | null} course
+   * @param {import('./lesson-steps.js').LessonSteps} steps
    */
-  constructor(store, session, address, history, course) {
+  constructor(session, address, history, course, steps) {
+    this.steps = steps;
     this.course = course;
-    this.store = store;
     this.session = session;
     this.address = address;
     this.history = history;
@@ -30,15 +30,15 @@ export class LessonLine {
     /** The lesson that a sentence has led to, and the link to that sentence. */
     this.origin = { lesson: '', hash: '' };
     this.lesson = '';
+    this.hasMetSwitch = false;
   }
 
   /** @param {State} state */
   update(state) {
-    const { lesson, lessonSwitch, ruleOff } = state.commentary ?? {};
-    const name = lesson?.name ?? (isClassroom(state) ? 'classroom' : '');
+    const name = state.article?.runs[0] ?? (isClassroom(state) ? 'classroom' : '');
     if (name !== this.lesson) {
       if (name !== this.origin.lesson) this.origin = { lesson: '', hash: '' };
-      this.lesson = name;
+      [this.lesson, this.hasMetSwitch] = [name, false];
       this.more.open = name !== '';
       document.body.classList.toggle('in-lesson', name !== '');
     }
@@ -47,16 +47,25 @@ export class LessonLine {
       hash && name === this.origin.lesson
         ? html`<a href=${hash} title="Back to the sentence that led here">Back</a>`
         : nothing;
-    const notice = ruleOff
-      ? html`<span class="rule" role="note">${ruleOff}: <b>switched off</b></span>`
-      : nothing;
-    const rule = lessonSwitch
-      ? html`<button type="button" class="rule ${lesson?.rule ? '' : 'choice'}" role="switch" data-testid="rule" aria-checked=${lessonSwitch.isOn} @click=${() => this.#flip()}><i></i>${lessonSwitch.label} <b aria-hidden="true">${lessonSwitch.isOn ? 'on' : 'off'}</b></button>`
-      : notice;
     render(
-      html`${rule}${this.#drawWhy(state)}${this.#drawTry(state)}${back}${this.#drawWayOn(state)}`,
+      html`${this.#drawSwitch(state)}${this.#drawWhy(state)}${this.#drawTry(state)}${back}${this.#drawWayOn(state)}`,
       this.root,
     );
+  }
+
+  /** @param {State} state */
+  #drawSwitch(state) {
+    const { article, commentary } = state;
+    const { lesson, ruleOff } = commentary ?? {};
+    if (!article?.switch || !lesson)
+      return ruleOff
+        ? html`<span class="rule" role="note">${ruleOff}: <b>switched off</b></span>`
+        : nothing;
+    // The text introduces the switch.
+    this.hasMetSwitch ||= lesson.run === 1 || article.sections[placeOf(state)]?.run === 1;
+    if (showsText(state) && !this.hasMetSwitch) return nothing;
+    const isOn = article.rule ? lesson.run === 0 : lesson.run === 1;
+    return html`<button type="button" class="rule ${article.rule ? '' : 'choice'}" role="switch" data-testid="rule" aria-checked=${isOn} @click=${() => this.steps.flip()}><i></i>${article.switch} <b aria-hidden="true">${isOn ? 'on' : 'off'}</b></button>`;
   }
 
   /** @param {State} state */
@@ -81,32 +90,27 @@ export class LessonLine {
 
   /** @param {State} state */
   #drawTry({ commentary }) {
-    const { lesson, lessonSwitch, followsLesson, hasClassroomTools } = commentary ?? {};
-    if (!lesson || (followsLesson && !hasClassroomTools)) return nothing;
-    const name = lessonSwitch?.thisRun ?? lesson.name;
-    return followsLesson
+    const { lesson, hasClassroomTools } = commentary ?? {};
+    if (!lesson || (lesson.isFollowed && !hasClassroomTools)) return nothing;
+    return lesson.isFollowed
       ? html`<button type="button" class="link" title="Stop the lesson here, and go on by hand" @click=${() => this.session.takeOver()}>Try it yourself</button>`
-      : html`<button type="button" class="link" @click=${() => this.session.startScenario(name)}>Restart the lesson</button>`;
+      : html`<button type="button" class="link" @click=${() => this.steps.resume()}>Back to the lesson</button>`;
   }
 
   /**
-   * After the introduction, the four phases. After these, the next lesson for a reader who has begun the course.
+   * After the four phases, the next lesson for a reader who has begun the course.
    * @param {State} state
    */
   #drawWayOn(state) {
-    const id = state.commentary && headlineOf(state)?.id;
-    const lesson = state.commentary?.lesson;
-    if (id === 'ending' && lesson && !state.commentary?.lessonSwitch)
-      return this.#drawLink('', 'Or split the shard now');
-    if (id !== ENDING) return nothing;
+    if (!state.commentary || headlineOf(state)?.id !== ENDING) return nothing;
     const next = this.course?.hasBegun && nextUnitOf(state);
     return next
-      ? this.#drawLink(next.name, `Next: ${next.chapter.toLowerCase()}`, next.title)
+      ? this.#drawLink(next.name, 'Next lesson', next.title)
       : this.#drawLink(FIRST_CHALLENGE, 'Your turn: four challenges');
   }
 
   /**
-   * @param {string} name of a scenario; '' for the four phases
+   * @param {string} name of a scenario
    * @param {string} text
    * @param {string} [title]
    */
@@ -116,25 +120,6 @@ export class LessonLine {
       event.preventDefault();
       this.history.visit(name);
     };
-    return html`<a href=${name ? `#scenario=${name}` : '#phases'} title=${title ?? nothing} @click=${follow}>${text}</a>`;
-  }
-
-  /** Shows the same moment of the other run. That of a choice has other commands, so it starts from its beginning. */
-  async #flip() {
-    const { store, session } = this;
-    await session.lastAction;
-    const { commentary, view, playing, isRunningScript } = store.state;
-    const other = commentary?.lessonSwitch?.otherRun;
-    if (!other || !view) return;
-    if (!commentary?.lesson?.rule) {
-      await session.startScenario(other);
-      return;
-    }
-    await session.startScenario(other, {
-      opening: { at: { to: 'time', at: view.timeNs + 1 } },
-      plays: playing && isRunningScript,
-    });
-    if (!commentary?.followsLesson)
-      store.set({ notice: 'This is the lesson without your changes' });
+    return html`<a href="#scenario=${name}" title=${title ?? nothing} @click=${follow}>${text}</a>`;
   }
 }

@@ -11,8 +11,13 @@ const RECORDING_MAX = 16 << 20;
 /** Any fragment that does not match this begins with a recording. */
 const WITHOUT_RECORDING = /^#(phases(&|$)|(scenario|script|steps|at)=.)/;
 /** The parameter for each field of a bookmark, in a link that has only the name of its run. */
-const TEXTS = /** @type {const} */ ({ selection: 'on', sentence: 'sentence' });
-const NUMBERS = /** @type {const} */ ({ guess: 'guess', cutKey: 'cut', waitingSinceNs: 'waiting' });
+const TEXTS = /** @type {const} */ ({ selection: 'on', sentence: 'sentence', answers: 'answers' });
+const NUMBERS = /** @type {const} */ ({
+  guess: 'guess',
+  section: 'section',
+  cutKey: 'cut',
+  waitingSinceNs: 'waiting',
+});
 /** The time units of a link, in nanoseconds. The default is seconds. */
 const UNITS = { '': 1e9, s: 1e9, ms: 1e6 };
 
@@ -45,7 +50,7 @@ export function describeBookmark({ at, reader }) {
   const parameters = [`moment=${at.timeNs}-${at.fired}-${at.commands}`];
   for (const [field, name] of Object.entries({ ...TEXTS, ...NUMBERS })) {
     const value = reader[/** @type {keyof typeof reader} */ (field)];
-    if (value !== null) parameters.push(`${name}=${value}`);
+    if (value !== null && value !== undefined) parameters.push(`${name}=${value}`);
   }
   return parameters.join('&');
 }

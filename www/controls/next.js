@@ -58,13 +58,11 @@ export class Next {
     if (action.busy || store.state.isOpening) return undefined;
     if (action.skips) return session.skipSentence();
     if (action.steps) return this.captions.move(1);
+    if (action.resumes) return this.captions.lesson?.resume();
     if (calls) return session[calls]();
     if (action.plays) return session.toggle();
     if (action.answers) return session.playToAnswer();
     if (action.opensGallery) return this.dialogs.openGallery();
-    // Both runs of a lesson share one entry of the browser's history.
-    if (scenario && scenario === store.state.commentary?.lessonSwitch?.otherRun)
-      return session.startScenario(scenario);
     if (scenario !== undefined) return this.history.visit(scenario);
     const { view, isRunningScript, bookmark } = store.state;
     if (!view?.phase.running) {

@@ -40,7 +40,12 @@ export function createShareSheet(store, session, address, captions) {
       const select = (/** @type {Event} */ event) => fieldOf(event).select();
       // In a frame, there is no address bar with the link.
       const field = html`<input class="link-field" readonly aria-label="Link" .value=${link} @focus=${select} />`;
-      render([`${notice}. `, isCopied ? nothing : field], byId('share-link'));
+      const start = store.state.article && address.linkToStart();
+      const forOthers = html`It has your answers too. For students, copy <a href=${start}>the link to the start</a>.`;
+      render(
+        [`${notice}. `, isCopied ? nothing : field, start ? forOthers : nothing],
+        byId('share-link'),
+      );
       byId('share-dialog').showPopover();
       store.set({ notice });
     },

@@ -80,10 +80,29 @@ export class EngineHost {
    * @param {Opening} opening
    */
   async start(seed, scenario, shards, opening) {
+    await this.#loadScenario(scenario ?? '');
     const { run } = this.#begin(() => this.#source.playback.start({ seed, scenario, shards }));
     run.showFirstView();
     if (!opening.at) for (const target of this.#source.opening?.() ?? []) await run.seek(target);
     return this.#goTo(opening);
+  }
+
+  /**
+   * Starts the first or the second run of this lesson.
+   * @param {number} run
+   * @param {number} atNs
+   */
+  startLessonRun(run, atNs) {
+    const { article } = this.#now.run;
+    this.#begin(() => this.#engine.startLessonRun(run), article);
+    return this.#goTo({ at: { to: 'time', at: atNs } });
+  }
+
+  /** @param {string} name */
+  async #loadScenario(name) {
+    const { wasm } = this.#source;
+    const path = wasm?.engine.missingFile(name);
+    if (wasm && path) wasm.engine.addFile(path, await wasm.readCourse(path));
   }
 
   /** @param {Load} load */
@@ -143,7 +162,8 @@ export class EngineHost {
       await this.#test(reader.testedAt, () => {});
       if (!reader.isInTest) await run.test?.leave();
     }
-    if (at) await run.seek(at);
+    const target = at ?? run.firstStop();
+    if (target) await run.seek(target);
     run.reading.waitingSinceNs = reader.waitingSinceNs ?? null;
     run.openingEndNs ??= reader.openingEndNs ?? null;
     return reporter.reportBranch();
@@ -165,7 +185,7 @@ export class EngineHost {
   async restart() {
     const { run } = this.#begin(() => this.#source.playback.restart(null));
     run.showFirstView();
-    return this.#now.reporter.reportBranch();
+    return this.#goTo({ at: null });
   }
 
   /**
@@ -174,15 +194,15 @@ export class EngineHost {
    * @param {boolean} fromStart
    */
   async runScript(text, fromStart) {
-    if (fromStart) this.#begin(() => this.#source.playback.restart(text));
-    else {
-      const { run } = this.#now;
-      await run.catchUp();
-      // A script's link can start it only after all timers of an instant, so it starts there now too.
-      run.advance({ to: 'time', at: run.position.timeNs }, NO_STOPS, Number.POSITIVE_INFINITY);
-      this.#simulator.runScript(text);
+    if (fromStart) {
+      this.#begin(() => this.#source.playback.restart(text));
+      return this.#goTo({ at: null });
     }
     const { run, reporter } = this.#now;
+    await run.catchUp();
+    // A script's link can start it only after all timers of an instant, so it starts there now too.
+    run.advance({ to: 'time', at: run.position.timeNs }, NO_STOPS, Number.POSITIVE_INFINITY);
+    this.#simulator.runScript(text);
     run.refresh();
     return reporter.reportBranch();
   }
@@ -193,6 +213,7 @@ export class EngineHost {
    * @param {Opening | null} wanted `null` for the bookmark in the text, or else its end
    */
   async openRecording(text, wanted) {
+    await this.#loadScenario(this.#source.wasm?.engine.scenarioOf(text) ?? '');
     const before = this.#current;
     before?.run.keep();
     try {
@@ -205,6 +226,7 @@ export class EngineHost {
       const { divergedNs, steps } = run.position;
       // In another build, the run can have fewer steps. The link then opens at the end of its recording.
       if (opening.at?.to === 'steps' && opening.at.at > steps) opening = { ...opening, at: null };
+      opening = { ...opening, at: opening.at ?? (run.article && { to: 'moment', at: run.moment }) };
       return { report: await this.#goTo(opening), reader: opening.reader, divergedNs };
     } catch (error) {
       if (before && !(error instanceof WebAssembly.RuntimeError)) {
@@ -285,9 +307,10 @@ export class EngineHost {
   /**
    * @param {PlaybackEnd} end
    * @param {boolean} stopsAtSentence whether to stop earlier, at the picture of the next sentence
+   * @param {number} untilNs the time at which it stops instead; 0 for none
    */
-  play(end, stopsAtSentence) {
-    this.#now.player.play(end, stopsAtSentence);
+  play(end, stopsAtSentence, untilNs) {
+    this.#now.player.play(end, stopsAtSentence, untilNs);
     return this.#now.reporter.report();
   }
 
@@ -334,9 +357,8 @@ export class EngineHost {
     const { run, reporter } = this.#now;
     await run.catchUp();
     const opensBranch = run.position.isInPast;
-    const { followsLesson, hasClassroomTools } = run.commentary() ?? {};
-    // The rest of a lesson under load would change a layout that no longer exists.
-    const endsLesson = followsLesson && !hasClassroomTools && run.position.isRunningScript;
+    // The rest of a lesson's script may not fit the cluster any more.
+    const endsLesson = run.commentary()?.lesson?.isFollowed && run.position.isRunningScript;
     if (command.type === 'elect' || command.type === 'pre_vote') this.#outlastLeases(command);
     run.submit(command);
     if (endsLesson) {
@@ -374,11 +396,6 @@ export class EngineHost {
     if (isInPast) this.#engine.renameBranch(run.branch, 'Your own run');
     run.advance({ to: 'time', at: run.position.timeNs + 1 }, NO_STOPS, Number.POSITIVE_INFINITY);
     return reporter.reportBranch();
-  }
-
-  /** Both runs of the lesson need memory, which must not stay in later keyframes. */
-  lessonEndings() {
-    return this.#now.run.inCopy(() => this.#engine.lessonEndings());
   }
 
   stepForward() {
@@ -529,10 +546,13 @@ export class EngineHost {
     return required(this.#source, 'simulator');
   }
 
-  /** @param {() => void} start see `Run` */
-  #begin(start) {
+  /**
+   * @param {() => void} start see `Run`
+   * @param {Run['article']} [article] if it is known
+   */
+  #begin(start, article = null) {
     const showsLogs = this.#current?.run.showsLogs ?? false;
-    const run = new Run(this.#source, showsLogs, start);
+    const run = new Run(this.#source, showsLogs, start, article);
     this.#current?.player.pause();
     const player = new Player(run, (work) => this.guard(work));
     this.#current = { run, player, reporter: new Reporter(run, player) };

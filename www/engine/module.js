@@ -18,7 +18,7 @@ const REFERENCES = 2048;
  */
 /**
  * The compiled module with the address of its bindings, a film, or `OWN_APPLICATION`. In the single file, it is the gzipped module, and the
- * bindings are a global variable.
+ * bindings and the course are global variables.
  * @typedef {{ bindings: string, module: WebAssembly.Module } | ArrayBuffer | FilmSource | string} EngineSource
  */
 
@@ -43,6 +43,11 @@ export async function loadEngine(source) {
     const wasm = {
       engine: new bindings.Engine(),
       lastPanic: bindings.lastPanic,
+      /** @param {string} path */
+      readCourse: async (path) =>
+        isCompiled
+          ? download(new URL(`course/${path}`, source.bindings))
+          : Reflect.get(globalThis, 'shardscopeCourse')[path],
       /** An empty set of keyframes of the engine's memory. */
       createKeyframes: () =>
         new Keyframes(exports.memory, exports.__wbindgen_externrefs, bindings.pageHashes),
@@ -51,6 +56,13 @@ export async function loadEngine(source) {
   } catch (error) {
     throw new Error(`The engine could not be loaded: ${sentenceOf(error)}.`);
   }
+}
+
+/** @param {URL} address */
+async function download(address) {
+  const response = await fetch(address).catch(() => null);
+  if (response?.ok) return response.text();
+  throw new Error('This lesson could not be loaded: check the network, and try again.');
 }
 
 /** @param {ArrayBuffer} gzipped */

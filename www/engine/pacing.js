@@ -4,6 +4,7 @@
 import { nodeAtEnd } from '../selection.js';
 import { flightsOf } from '../view/flights.js';
 import { captionsOf, identityOf, isCatchingUp, TIMING_OUT_PERMILLE } from '../view/headline.js';
+import { showsText, stretchOf } from '../view/lesson.js';
 
 /** @import { State, View } from '../types.d.ts' */
 
@@ -40,6 +41,10 @@ const TIMER_SPEED = 1.2;
 const BUILDING_SPEED = 0.25;
 /** While nothing happens, the speed doubles after each of these intervals. */
 const DOUBLE_S = 0.25;
+/** In a lesson, a wait of at least this length is shown as a timer. */
+export const LONG_WAIT_NS = 200e6;
+/** How long the reader watches such a wait, and a shorter one. */
+const [LONG_WAIT_S, SHORT_WAIT_S] = [1.5, 0.3];
 
 export class Pacing {
   constructor() {
@@ -75,6 +80,8 @@ export class Pacing {
       return state.commentary.owesAnswer ? BUILDING_SPEED : WAITING_SPEED;
     if (runId !== this.runId) Object.assign(this, new Pacing(), { runId });
     const headline = captionsOf(state).at(-1);
+    const stretch = stretchOf(state);
+    if (stretch) return this.#speedInLesson(state, stretch, nowS);
     if (identityOf(headline) !== this.headline) {
       this.headline = identityOf(headline);
       this.playsFromS = nowS + START_S;
@@ -110,6 +117,27 @@ export class Pacing {
     const showsSnapshots = headline?.topic === 'snapshot' || !state.commentary?.isNarrated;
     const limits = showsSnapshots ? snapshotSpeeds(state) : [];
     return Math.min(rising, highestSpeed(state, view, willPause), ...limits);
+  }
+
+  /**
+   * All messages travel at one speed. If the run plays on after a stop, it first waits until the text is read.
+   * @param {State} state
+   * @param {NonNullable<ReturnType<typeof stretchOf>>} stretch
+   * @param {number} nowS
+   */
+  #speedInLesson(state, { fromNs, toNs, isWait }, nowS) {
+    const { id = '', text = '', details = '' } = captionsOf(state).at(-1) ?? {};
+    const isAtStop = state.article?.sections.some(({ stop }) => stop?.atNs === state.view?.timeNs);
+    if (!state.playing) this.readUntilS = 0;
+    else if (isAtStop && this.headline !== id) {
+      const words = (showsText(state) ? `${text} ${details}` : text).split(' ').length;
+      this.readUntilS = nowS + words * WORD_S + LOOK_S;
+    }
+    this.headline = isAtStop ? id : '';
+    this.limitNs = toNs;
+    if (nowS < this.readUntilS) return 0;
+    const waitS = toNs - fromNs < LONG_WAIT_NS ? SHORT_WAIT_S : LONG_WAIT_S;
+    return Math.max(FOLLOWED_SPEED, isWait ? (toNs - fromNs) / 1e9 / waitS : 0);
   }
 
   /** @param {State} state */

@@ -41,6 +41,8 @@ export class Player {
     this.stopsAtPhaseEnd = false;
     this.stopsAtAnswer = false;
     this.stopsAtEvents = false;
+    /** Whether the run plays to a stop of a lesson. Nothing else stops it then. */
+    this.isToStop = false;
     /** If the run stops at the next sentence, the ids of the earlier ones. */
     /** @type {string[] | null} */
     this.earlierCaptions = null;
@@ -80,11 +82,12 @@ export class Player {
   /**
    * @param {import('../types.d.ts').PlaybackEnd} end
    * @param {boolean} stopsAtSentence
+   * @param {number} untilNs a stop of a lesson, which replaces these two; 0 for none
    */
-  play(end, stopsAtSentence) {
+  play(end, stopsAtSentence, untilNs) {
     this.earlierCaptions = stopsAtSentence ? this.run.captions().map(({ id }) => id) : null;
-    const { prediction, holdsTimers } = this.run.commentary() ?? {};
-    this.mayAwaitReader = Boolean(prediction || holdsTimers);
+    this.isToStop = untilNs > 0;
+    this.mayAwaitReader = !this.isToStop && Boolean(this.run.commentary()?.holdsTimers);
     if (!this.isPlaying) {
       this.lastSliceMs = performance.now();
       this.owedNs = 0;
@@ -96,7 +99,7 @@ export class Player {
     this.stopsAtAnswer = end === 'answer';
     const waits = end !== 'pause' || stopsAtSentence;
     this.deadlineNs = waits ? this.run.position.timeNs + WAIT_MAX_NS : Number.POSITIVE_INFINITY;
-    this.endNs = 0;
+    this.endNs = untilNs;
   }
 
   pause() {
@@ -113,9 +116,9 @@ export class Player {
   poll(speed, stopsAtEvents, limitNs) {
     this.speed = speed;
     this.limitNs = limitNs;
-    this.stopsAtEvents = stopsAtEvents;
+    this.stopsAtEvents = stopsAtEvents && !this.isToStop;
     this.lastPollMs = performance.now();
-    if (stopsAtEvents && !this.hasUnseenEvent) this.polledHeadline = this.#headline();
+    if (this.stopsAtEvents && !this.hasUnseenEvent) this.polledHeadline = this.#headline();
     if (this.isPlaying && !this.isTicking) {
       this.isTicking = true;
       setTimeout(() => this.#tick(), TICK_MS);
@@ -245,6 +248,10 @@ export class Player {
 
   #stopIfDone() {
     const { stop, timeNs } = this.run.position;
+    if (this.isToStop) {
+      if (timeNs >= this.endNs) this.pause();
+      return;
+    }
     // The user does not see the first phase as a script, so Play continues after it, as after the other phases.
     const endsOpening = stop === 'scriptEnd' && timeNs === this.run.openingEndNs;
     if (endsOpening && !this.stopsAtPhaseEnd) return;

@@ -53,6 +53,7 @@ export class Reporter {
    */
   #report(view, events, marks, isProgress) {
     const { run, player } = this;
+    const article = this.sent ? null : run.article;
     this.sent = view ?? this.sent;
     const warning = view ? run.scriptWarning() : '';
     const isNew = warning !== '' && warning !== this.warned;
@@ -62,6 +63,7 @@ export class Reporter {
     return {
       runId: run.id,
       view,
+      article,
       sceneDetails: view && run.sceneDetails(),
       commentary: view && run.commentary(),
       events,

@@ -7,7 +7,7 @@ import { send, yieldToMessages } from './messages.js';
 import { required } from './source.js';
 import { FIGURES_NS, NO_STOPS } from './stops.js';
 
-/** @import { Bookmark, Command, Commentary, Moment, Reading, SeekTarget, StopConditions, View } from '../types.d.ts' */
+/** @import { Article, Bookmark, Command, Commentary, Moment, Reading, SeekTarget, StopConditions, View } from '../types.d.ts' */
 /** @import { Source } from './source.js' */
 
 /** How long a seek works before it handles messages from the page. */
@@ -38,9 +38,10 @@ export class Run {
    * @param {Source} source holds one run at a time
    * @param {boolean} showsLogs whether the view contains the logs
    * @param {() => void} start starts this run in the engine
+   * @param {Article | null} article that of its lesson, if it is known
    * @throws {Error} if `start` does; the engine then keeps the previous run
    */
-  constructor(source, showsLogs, start) {
+  constructor(source, showsLogs, start, article) {
     const { playback, wasm } = source;
     start();
     lastRunId += 1;
@@ -78,6 +79,19 @@ export class Run {
     /** @type {SeekTarget | null} */
     this.replayOrigin = null;
     this.keyframing?.take();
+    // Playing the lesson needs memory, which must not stay in later keyframes.
+    const isLesson = wasm && this.commentary()?.lesson;
+    this.article = article ?? (isLesson ? this.inCopy(() => wasm.engine.article()) : null);
+  }
+
+  /**
+   * Where a lesson opens.
+   * @returns {SeekTarget | null}
+   */
+  firstStop() {
+    const run = this.commentary()?.lesson?.run;
+    const stop = this.article?.sections.find((it) => it.run === run && it.stop)?.stop;
+    return stop ? { to: 'time', at: stop.atNs } : null;
   }
 
   /** @returns {Moment} */
@@ -111,10 +125,11 @@ export class Run {
     const { test, isInTest, openingEndNs } = this;
     const { waitingSinceNs } = this.reading;
     const testedAt = test?.isCurrent ? test.at : null;
-    const ofPage = { selection: null, sentence: null, guess: null, cutKey: null };
+    const ofPage = { selection: null, sentence: null, cutKey: null };
+    const ofLesson = { answers: null, guess: null, section: null };
     return {
       at: this.moment,
-      reader: { ...ofPage, waitingSinceNs, openingEndNs, testedAt, isInTest },
+      reader: { ...ofPage, ...ofLesson, waitingSinceNs, openingEndNs, testedAt, isInTest },
     };
   }
 

@@ -16,7 +16,7 @@
  * @typedef {object} Source
  * @property {Playback} playback shows any moment of the run
  * @property {Simulator} [simulator] changes the run, and replays it
- * @property {{ engine: Engine, lastPanic(): string, createKeyframes(): Keyframes }} [wasm] the sharded cluster, which goes back in time with keyframes
+ * @property {{ engine: Engine, lastPanic(): string, readCourse(path: string): Promise<string>, createKeyframes(): Keyframes }} [wasm] the sharded cluster, which goes back in time with keyframes
  * @property {RemoteEngine} [process] shows its past from a film, and must catch up before a command there
  * @property {() => SeekTarget[]} [opening] the target to advance to first, such as a failure, and the one to open at
  * @property {string} [refusal] why the missing parts are missing, for the user

@@ -73,8 +73,10 @@ export declare class Engine {
   recentKeys(): Array<Key>;
   /** Runs one check of the run's challenge; `null` after the last one. The caller restores the memory afterwards. */
   checkChallenge(index: number): Check | null;
-  /** What the clients get in each run of the run's lesson. The caller restores the memory afterwards. */
-  lessonEndings(): Array<Array<string>>;
+  /** Plays the run's lesson; `null` if it has no article. The caller restores the memory afterwards. */
+  article(): Article | null;
+  /** Replaces the run by the first or the second one of its lesson. */
+  startLessonRun(run: number): null;
   /** How long a node of this shard must wait before it times out, so that no lease of a lost leader refuses it. */
   nsUntilElection(shard: ShardId, node: NodeId): number;
   /** The moment before the last manual command; `null` if there was none. */
@@ -149,9 +151,9 @@ export declare class Engine {
   compareReplays(before: Array<ReplayOutcome>, after: Array<ReplayOutcome>): ReplayComparison;
   /** Finds what many replays have in common. The first one is the run itself. */
   replayStatistics(outcomes: Array<ReplayOutcome>): ReplayStatistics;
-  /** The title of a script; '' if it has none. */
+  /** The title of a script or a lesson; '' if it has none. */
   scriptTitle(text: string): string;
-  /** The first caption of a script; '' if it has none. */
+  /** The first caption of a script, or the first paragraph of a lesson; '' if it has none. */
   firstCaption(text: string): string;
   /** Whether this build has made a recording, and the digest of the sources of the build that has. */
   originOf(text: string): [boolean, string];
@@ -163,6 +165,12 @@ export declare class Engine {
   course(): Array<CourseUnit>;
   /** The other built-in scenarios. */
   scenarios(): Array<Scenario>;
+  /** The file below `course/` that a built-in scenario needs; `null` if the engine has it, or needs none. */
+  missingFile(scenario: string): string | null;
+  /** Gives the engine that file. */
+  addFile(path: string, text: string): null;
+  /** The name of the scenario of a saved, a shared or a recorded run; '' if it has none. */
+  scenarioOf(recording: string): string;
   /** The versions of ShardScope and OpenRaft. */
   versions(): Versions;
 }
@@ -180,6 +188,56 @@ export type Activity = {
   toNs: number | null, };
 
 export type ActivityKind = "election" | "split" | "snapshot";
+
+export type Article = {
+  /** Its title. */
+  title: string,
+  /** What it covers of the Raft paper; may be empty. */
+  paper: string,
+  /** The parts of the stage that it has not introduced. */
+  hidden: Array<string>,
+  /** Whether its client sends a request. Otherwise the stage needs no keys. */
+  hasRequests: boolean,
+  /** The name of each of its runs in links. */
+  runs: Array<string>,
+  /** The label of the switch between two runs; empty without a second one. */
+  switch: string,
+  /** The name of the planted bug or the option that takes a rule out; empty if the switch is a choice. */
+  rule: string,
+  /** Its text. */
+  sections: Array<ArticleSection>,
+  /** The first thing that has not gone as the file says; empty if all did. */
+  mistake: string, };
+
+export type ArticleQuestion = {
+  /** Its words. */
+  text: string,
+  /** The time of the stop that decides it. */
+  decidedNs: number,
+  /** The words of each answer, whether it is right, and why. */
+  answers: Array<[string, boolean, string]>, };
+
+export type ArticleSection = {
+  /** The run that it belongs to. */
+  run: number,
+  /** May be empty. */
+  heading: Array<Prose>,
+  /** The paragraphs. */
+  body: Array<Prose>,
+  /** The moment that the stage shows for it. */
+  stop: ArticleStop | null,
+  /** The question that follows it. */
+  question: ArticleQuestion | null, };
+
+export type ArticleStop = {
+  /** The id of its caption. */
+  id: string,
+  /** When its picture is clearest. */
+  atNs: number,
+  /** The spans since the stop before in which the reader follows the messages. The rest of the way is waiting. */
+  spans: Array<[number, number]>,
+  /** Where it would be false of the Raft paper or of TiKV. */
+  deviation: Deviation | null, };
 
 export type Availability = "writable" | "readable" | "unavailable";
 
@@ -444,7 +502,7 @@ export type Command = { "type": "next_phase" } | { "type": "phase",
   /** At most [`TITLE_MAX`](Self::TITLE_MAX) characters. */
   text: string, } | { "type": "say",
   /** At most [`CAPTION_MAX`](Self::CAPTION_MAX) characters; `**…**` marks important words. */
-  text: string, } | { "type": "merge",
+  text: string, } | { "type": "mark" } | { "type": "merge",
   /** One of the shards. */
   shard: ShardId,
   /** Its neighbour. */
@@ -487,16 +545,10 @@ export type Commentary = {
   splitEntry: SplitEntry | null,
   /** The node that is down or paused, and without which the running phase cannot end. */
   awaitedNode: number | null,
-  /** The lesson that the run belongs to. */
+  /** The place of the run in a lesson that has an article. */
   lesson: Lesson | null,
-  /** The switch to the other run of that lesson. */
-  lessonSwitch: LessonSwitch | null,
-  /** Whether it has had no commands but those of that lesson. */
-  followsLesson: boolean,
   /** The label of the rule that is switched off, by a lesson or by a script. */
   ruleOff: string | null,
-  /** The question of that lesson, while the run follows it. */
-  prediction: Prediction | null,
   /** Whether the page offers what a teacher needs: requests, walls and timers. */
   hasClassroomTools: boolean,
   /** Whether the election timers are held. */
@@ -781,30 +833,10 @@ export type KeySpace = {
   heat: Array<number>, };
 
 export type Lesson = {
-  /** The name of its scenario. */
-  name: string,
-  /** Its question. */
-  title: string,
-  /** The short answer. */
-  about: string,
-  /** The introduction has none, and neither has a lesson about a choice. */
-  rule: Rule | null, };
-
-export type LessonSwitch = {
-  /** The text beside the switch. */
-  label: string,
-  /** Whether the switch is drawn as on. A lesson about a rule starts with it on, and one about a choice with it off. */
-  isOn: boolean,
-  /** Whether this is the second run. */
-  isFlipped: boolean,
-  /** The name of this run in links. */
-  thisRun: string,
-  /** The name of the other run in links. */
-  otherRun: string,
-  /** The two lines of the button that leads to the second run. */
-  invitation: [string, string],
-  /** The headings of the two results. */
-  headings: [string, string], };
+  /** 1 for the run after the lesson's switch, and otherwise 0. */
+  run: number,
+  /** Whether it has had no commands but those of the lesson. */
+  isFollowed: boolean, };
 
 export type Link = {
   /** The sending node. */
@@ -1252,16 +1284,6 @@ export type Position = {
   /** Sequence number of the last event. */
   event: number, };
 
-export type Prediction = {
-  /** The id of the sentence at which it is asked. */
-  askedAt: string,
-  /** Its words. */
-  question: string,
-  /** The answers to choose from. */
-  answers: Array<string>,
-  /** For each answer, whether it was right, and why. Empty until the run has decided. */
-  results: Array<[boolean, string]>, };
-
 export type Prevention = {
   /** The change. */
   measure: Countermeasure,
@@ -1275,6 +1297,16 @@ export type Progress = {
   node: number,
   /** The last log index that is known to match. */
   matched: number, };
+
+export type Prose = string | {
+  /** Its name. */
+  tag: string,
+  /** Where a link leads: to a web address, or to `#scenario=…`. Empty for other elements. */
+  link: string,
+  /** The number of the first item of a list; 0 for other elements. */
+  start: number,
+  /** Its content. */
+  children: Array<Prose>, };
 
 export type Question = { "kind": "outage",
   /** The shortest outage that counts. */
@@ -1307,8 +1339,12 @@ export type ReaderState = {
   selection: string | null,
   /** The id of the headline, if that is not the newest sentence. */
   sentence: string | null,
-  /** The index of the reader's answer to the question of a lesson. */
+  /** A digit for each question of a lesson so far: the number of the reader's answer, or 0 if it was skipped. */
+  answers: string | null,
+  /** Earlier links and files have only the index of the answer to their run's question. */
   guess: number | null,
+  /** The current section of a lesson, if it has no stop. */
+  section: number | null,
   /** The key at which the reader has left the handle of the cut. */
   cutKey: number | null,
   /** Since when the cluster has only been serving while the page waits for a click. */
@@ -1536,16 +1572,6 @@ export type RowEntry = {
   note: string,
   /** How it is drawn. */
   state: EntryState, };
-
-export type Rule = {
-  /** The words on its switch. */
-  label: string,
-  /** What the code does without it. */
-  instead: string,
-  /** The line of a script that switches it off. */
-  option: string,
-  /** The name in links of the run without it. */
-  nameWithout: string, };
 
 export type RunOptions = {
   /** An integer as text, because it may be too large for a JavaScript number. */
@@ -1811,7 +1837,7 @@ export type StepCaption = {
   nodes: Array<number>,
   /** When its picture is clearest, such as while its message travels; `None` until that is known. */
   holdsNs: number | null,
-  /** Whether playback stops at that moment, because the reader may want to answer or to act. */
+  /** Whether playback stops at that moment, because the reader may want to act. */
   awaitsReader: boolean,
   /** What the stage shows of its subject now. Only the headline has this, and the other steps of its instant. */
   focus: Focus | null,
@@ -1864,7 +1890,7 @@ export type TestResult = {
   /** The text of its last check. */
   text: string, digest: string, timeNs: number, };
 
-export type Topic = "" | "add-learner" | "answer" | "applied" | "apply-split" | "balancing" | "benefit" | "campaign" | "caught-up" | "child-leads" | "clocks" | "commit" | "compacted" | "confirming" | "copied" | "crash" | "deposed" | "destroy" | "diverged" | "drain" | "dropped" | "ending" | "first-commit" | "goal" | "half-lost" | "healed" | "held" | "hot" | "is-hot" | "isolated" | "joint" | "late" | "leader" | "leads" | "learner-given-up" | "lease-ended" | "leave-joint" | "lesson" | "load" | "logged" | "majority" | "merge-absorb" | "merge-cancelled" | "merge-confirm" | "merged" | "merge-decide" | "merge-freeze" | "merge-propose" | "merge-start" | "minority" | "mismatch" | "moved" | "move-requested" | "not-carried-out" | "not-resent" | "not-won" | "old-entry" | "overwritten" | "own-learners" | "own-split" | "pre-vote" | "promote" | "propose-split" | "refused" | "remove" | "repaired" | "replacing" | "request" | "resent" | "restart" | "room" | "script-waits" | "separated" | "silence" | "slept" | "snapshot" | "split" | "split-lost" | "split-requested" | "split-vote" | "stale-read" | "stale-route" | "start" | "stepped-down" | "stuck" | "timers" | "transfer" | "transfer-failed" | "transfer-requested" | "two-shards" | "verdict" | "vote" | "woke" | "won" | "won-back" | "write-passes" | "written";
+export type Topic = "" | "add-learner" | "answer" | "applied" | "apply-split" | "balancing" | "campaign" | "caught-up" | "child-leads" | "clocks" | "commit" | "compacted" | "confirming" | "copied" | "crash" | "deposed" | "destroy" | "diverged" | "drain" | "dropped" | "ending" | "first-commit" | "goal" | "half-lost" | "healed" | "held" | "hot" | "is-hot" | "isolated" | "joint" | "late" | "leader" | "leads" | "learner-given-up" | "lease-ended" | "leave-joint" | "lesson" | "load" | "logged" | "majority" | "merge-absorb" | "merge-cancelled" | "merge-confirm" | "merged" | "merge-decide" | "merge-freeze" | "merge-propose" | "merge-start" | "minority" | "mismatch" | "moved" | "move-requested" | "not-carried-out" | "not-resent" | "not-won" | "old-entry" | "overwritten" | "own-learners" | "own-split" | "pre-vote" | "promote" | "propose-split" | "refused" | "remove" | "repaired" | "replacing" | "request" | "resent" | "restart" | "room" | "script-waits" | "separated" | "silence" | "slept" | "snapshot" | "split" | "split-lost" | "split-requested" | "split-vote" | "stale-read" | "stale-route" | "start" | "stepped-down" | "stuck" | "timers" | "transfer" | "transfer-failed" | "transfer-requested" | "two-shards" | "vote" | "woke" | "won" | "won-back" | "write-passes" | "written";
 
 export type Traffic = {
   /** The kind. */

@@ -234,8 +234,9 @@ function wordsOf(replica, view, geometry, { detail, remark }) {
   const shard = shardName(view, replica.shard);
   const node = view.nodes.find(({ id }) => id === replica.node)?.name ?? '';
   const isUrgent = replica.role === 'candidate' || silenceOf(replica, view) !== '';
+  const { hidden } = geometry.size;
   const said = remark && (remark.isUrgent || !isUrgent) ? remark.words : null;
-  return {
+  const words = {
     shard,
     roles: rolesOf(replica, view),
     isNamed: view.shards.length > (geometry.size.hasBar ? SHARDS_UNNAMED_MAX : 1),
@@ -244,6 +245,12 @@ function wordsOf(replica, view, geometry, { detail, remark }) {
     usual: usualTasksOf(replica),
     name: `${shard} on ${node}`,
     facts: [roleWord(replica.role), `term ${replica.term}`, ...(said?.slice(0, 1) ?? [])],
+  };
+  const plain = { roles: ['replica'], news: null, usual: [], facts: [] };
+  return {
+    ...words,
+    ...(hidden.includes('roles') && plain),
+    ...(hidden.includes('terms') && { tags: [] }),
   };
 }
 

@@ -122,7 +122,7 @@ export function showDeviations(marked) {
 
 /**
  * The link from a sentence to its row.
- * @param {Caption | undefined} caption
+ * @param {Pick<Caption, 'deviation'> | undefined} caption
  */
 export function drawDeviation(caption) {
   const name = caption?.deviation;

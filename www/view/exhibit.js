@@ -1,5 +1,5 @@
 // The line below the cluster. It has facts that the picture lacks: the fields of a split, its impact, or what the move
-// has gained. In the classroom and after a lesson, it offers requests and the timers' switch. Its button opens the explanation with the code.
+// has gained. In the classroom, and in a lesson that the reader has taken over, it offers requests and the timers' switch. Its button opens the explanation with the code.
 
 import { GivenDialog } from '../controls/given.js';
 import { buttonById, byId, setAttribute, setText } from '../dom.js';
@@ -41,7 +41,7 @@ export class Exhibit {
     setAttribute(this.root, 'data-stop', stop || (state.commentary?.challenge ? 'goal' : ''));
     const name = stop && stop !== FIRST_VIEW && this.explanation.excerptOf(stop)?.name;
     const ofStep = name ? `Code: ${name}()` : stop === FIRST_VIEW && 'Show the code';
-    const code = state.commentary?.lesson?.rule ? 'Show the code of this rule' : ofStep;
+    const code = state.article?.rule ? 'Show the code of this rule' : ofStep;
     this.button.classList.toggle('with-code', Boolean(code));
     setText(this.button, (!IS_NARROW.matches && code) || 'Tell me more');
     const { client, holdsTimers = false } = state.commentary ?? {};

@@ -3,16 +3,16 @@
 
 import { buttonById, byId } from '../dom.js';
 import { html, nothing, render } from '../vendor/lit-html.js';
+import { drawDeviation } from './deviations.js';
 import { drawGoal } from './goal.js';
 import { stopOf } from './headline.js';
 import { highlight } from './highlight.js';
-import { drawQuestions } from './questions.js';
 import { drawNames, emphasize, fresh, seenCaptions } from './story.js';
 
 /** @import { CaptionSteps } from '../controls/captions.js' */
 /** @import { Session } from '../session.js' */
 /** @import { Store } from '../state.js' */
-/** @import { Excerpt, Rule, State } from '../types.d.ts' */
+/** @import { Excerpt, State } from '../types.d.ts' */
 
 /** Whether the page makes room for the dialog. Otherwise the dialog is modal. */
 const IS_DOCKED = matchMedia('(min-width: 1200px), (max-width: 559px) and (min-height: 500px)');
@@ -70,9 +70,9 @@ export class Explanation {
     const { headline } = seenCaptions(state);
     const stop = stopOf(state);
     const body = byId('explain-body');
+    render(drawDeviation(headline), byId('more-deviation'));
     if (!this.dialog.open || !view || !headline) return render(nothing, body);
-    const { lesson, ruleOff } = state.commentary ?? {};
-    const subject = lesson?.rule ? lesson.name : stop;
+    const subject = state.article?.rule || stop;
     const excerpt = subject ? this.excerptOf(subject) : undefined;
     const move = (/** @type {1 | -1} */ by, /** @type {string} */ name) => {
       const isOff = buttonById(`caption-${name.toLowerCase()}`).disabled;
@@ -83,19 +83,12 @@ export class Explanation {
         <p class="sentence">${fresh(headline.text, emphasize(headline.text, view))}</p>
         <p>${fresh(headline.details, emphasize(headline.details, view))}</p>
         <div class="goal-details">${drawGoal(state, this.steps.session)}</div>
-        ${excerpt ? drawExcerpt(excerpt, Boolean(ruleOff)) : nothing}
-        ${lesson?.rule ? drawRule(lesson.rule) : nothing}
+        ${excerpt ? drawExcerpt(excerpt, Boolean(state.commentary?.ruleOff)) : nothing}
         <p class="calls">${drawNames(headline, view)}</p>
-        ${drawQuestions(state)}`,
+        ${drawDeviation(headline)}`,
       body,
     );
   }
-}
-
-/** @param {Rule} rule */
-function drawRule({ instead, option }) {
-  return html`<p><b>Without the rule:</b> ${instead}</p>
-    <p class="soft">A script switches it off with <code>${option}</code>.</p>`;
 }
 
 /**

@@ -17,7 +17,7 @@ import { ROWS_ROOMY } from './rows.js';
  *   width: number, height: number, nodes: number, order: number[], sites: number[], rows: import('./rows.js').Row[],
  *   hasSleeping: boolean, keyed: boolean, values: number, logShard: number, entries: number, hasLabels: boolean,
  *   clients: number, hasClient: boolean, hasBar: boolean, hasHandle: boolean, hasGauges: boolean, hasLinks: boolean,
- *   hasWalls: boolean, isPaper: boolean, hasVariables: boolean,
+ *   hasWalls: boolean, isPaper: boolean, hasVariables: boolean, hidden: string[],
  * }} Size
  */
 

@@ -63,20 +63,6 @@ export function headlineOf(state) {
 }
 
 /**
- * Whether the run waits at a lesson's question.
- * @param {State} state
- */
-export function isAsking(state) {
-  const askedAt = state.commentary?.prediction?.askedAt;
-  return (
-    askedAt !== undefined &&
-    askedAt === headlineOf(state)?.id &&
-    state.guess === null &&
-    !state.playing
-  );
-}
-
-/**
  * The kind of step that the headline describes; '' if it is no such stop.
  * @param {State} state
  * @returns {Topic}

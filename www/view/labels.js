@@ -74,6 +74,7 @@ export function drawLabels(focus, state, view, geometry, root, open) {
   // Heartbeats are lost all the time, and must not hide a rarer message.
   const named = losses
     .filter(({ lost }) => focus && lost.label && !open)
+    .filter(({ lost }) => !(lost.isRoutine && geometry.size.hidden.includes('terms')))
     .sort((a, b) => +a.lost.isRoutine - +b.lost.isRoutine);
   const lost = named.map(({ lost: { label }, curve, part }) =>
     drawLabel(`lost: ${label}`, curve, part, true),

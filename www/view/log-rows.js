@@ -113,7 +113,7 @@ function drawEntry(
   const { x, y, w, h } = geometry.entry(replica.node - 1, position);
   const size = geometry.font.small;
   const termW =
-    term === 0 || words.length === 0
+    term === 0 || words.length === 0 || geometry.size.hidden.includes('terms')
       ? 0
       : Math.max(geometry.roomy ? h : 0, widthOf(`${term}`, size, true) + 6);
   const wordings = words.length > 0 ? words : [`term ${term}`, `${term}`];

@@ -4,7 +4,8 @@ import { awaitsRecovery } from '../effect.js';
 import { hasFilm, isOwnApplication } from '../engine/embedded.js';
 import { span } from '../format.js';
 import { nextPhaseOf, ownCutOf } from './cut.js';
-import { headlineOf, isAsking, lacksQuorum } from './headline.js';
+import { headlineOf, lacksQuorum } from './headline.js';
+import { isAsking, placeOf, stepOf } from './lesson.js';
 import { remediesFor } from './remedy.js';
 
 /** @import { Command, State, View } from '../types.d.ts' */
@@ -13,11 +14,11 @@ import { remediesFor } from './remedy.js';
  * `plays` toggles playback, and `answers` plays to the result of a command. `skips` goes on to the next sentence of a
  * run that plays, and `steps` stops there.
  * `scenario` starts that scenario, or with '' the four phases.
- * `calls` names a method of the session.
+ * `resumes` returns to the lesson. `calls` names a method of the session.
  * `isEncore` means that the story is over, and the command only repeats a part of it.
  * @typedef {{
  *   label: string, about: string, busy: boolean, command?: Command, scenario?: string, plays?: boolean, skips?: boolean,
- *   steps?: boolean, answers?: boolean, isEncore?: boolean, opensGallery?: boolean, calls?: 'testChallenge' | 'leaveTest' | 'playEffect' | 'undo',
+ *   steps?: boolean, answers?: boolean, resumes?: boolean, isEncore?: boolean, opensGallery?: boolean, calls?: 'testChallenge' | 'leaveTest' | 'playEffect' | 'undo',
  * }} Action
  */
 
@@ -27,20 +28,22 @@ const PHASE_NS = 2e9;
 export const FIRST_CHALLENGE = 'challenge-throughput';
 
 /**
- * Whether the page offers requests, walls and timers. A lesson offers them once its script has ended.
+ * Whether the page offers requests, walls and timers. A lesson offers them once the reader has taken over.
  * @param {State} state
  */
 export function hasClassroomTools({ commentary, isRunningScript }) {
-  return Boolean(commentary?.hasClassroomTools) && !isRunningScript;
+  return (
+    Boolean(commentary?.hasClassroomTools && !commentary.lesson?.isFollowed) && !isRunningScript
+  );
 }
 
 /**
  * The unit of the course that the run belongs to.
  * @param {State} state
  */
-export function unitOf({ units, commentary, view }) {
-  const named = commentary?.lesson ?? commentary?.challenge;
-  const name = named?.name ?? (view && !view.scenario && view.phase.completed > 0 ? '' : null);
+export function unitOf({ units, article, commentary, view }) {
+  const named = article?.runs[0] ?? commentary?.challenge?.name;
+  const name = named ?? (view && !view.scenario && view.phase.completed > 0 ? '' : null);
   return units.find((unit) => unit.name === name);
 }
 
@@ -58,10 +61,7 @@ export const isClassroom = ({ view }) => view?.scenario?.name === 'classroom';
  * @param {State} state
  */
 function isByHand(state) {
-  const { lesson, followsLesson, holdsTimers } = state.commentary ?? {};
-  return (
-    hasClassroomTools(state) && (isClassroom(state) || (holdsTimers && !(lesson && followsLesson)))
-  );
+  return hasClassroomTools(state) && (isClassroom(state) || state.commentary?.holdsTimers);
 }
 
 /**
@@ -75,7 +75,7 @@ export function continuationOf(state) {
   if (!view) return '';
   if (view.phase.running > 0 && !view.scenario)
     return commentary?.awaitedNode ? 'command' : 'phase';
-  if (isRunningScript) return 'script';
+  if (isRunningScript || commentary?.lesson?.isFollowed) return 'script';
   if (commentary?.holdsTimers && isByHand(state)) return 'effect';
   const isRecovering = view.incidents.some((fault) => awaitsRecovery(fault, state));
   if (commentary && (commentary.owesAnswer || isRecovering)) return 'effect';
@@ -108,8 +108,7 @@ export function nextAction(state) {
     return { label: failure ? 'See it fail' : 'Keep playing', about, busy: false, plays: true };
   }
   if (state.commentary?.challenge) return inChallenge(state);
-  if (isAsking(state))
-    return { label: 'Just show me', about: 'Skip the question', busy: false, steps: true };
+  if (placeOf(state) >= 0) return inLesson(state);
   if (isByHand(state)) {
     const about = playing ? 'Go on to the next sentence' : 'Let time pass';
     return { label: 'Continue', about, busy: false, skips: playing, calls: 'playEffect' };
@@ -123,12 +122,11 @@ export function nextAction(state) {
   };
   const remedies = remediesFor(view, state.commentary);
   if (scenario && !(headlineOf(state)?.topic === 'script-waits' && remedies.length > 0)) {
-    // A lesson's script may wait a little after its last sentence.
-    if (isRunningScript && !(state.commentary?.lesson && headlineOf(state)?.id === 'ending'))
+    if (isRunningScript)
       return { label: 'Continue', about: 'Go on to the next sentence', busy: false, steps: true };
-    return state.commentary?.lesson && state.commentary.owesAnswer
-      ? toResult
-      : afterScenario(state);
+    if (!state.article) return toNextUnit(state);
+    const back = { label: 'Back to the lesson', about: 'Drop your changes', busy: false };
+    return state.commentary?.owesAnswer ? toResult : { ...back, resumes: true };
   }
   if (phase.running > 0) {
     const awaited = remedies.find(({ isAwaited }) => isAwaited);
@@ -177,16 +175,15 @@ export function nextAction(state) {
  * @param {State} state
  * @returns {Action}
  */
-function afterScenario(state) {
-  const { commentary } = state;
-  const { lesson, lessonSwitch } = commentary ?? {};
-  /** @type {(label: string, about: string, scenario: string) => Action} */
-  const start = (label, about, scenario) => ({ label, about, scenario, busy: false });
-  if (lesson && !commentary?.steps.some(({ id }) => id === 'ending'))
-    return start('Start again', 'Play the whole lesson', lessonSwitch?.thisRun ?? lesson.name);
-  if (lessonSwitch && !lessonSwitch.isFlipped)
-    return start(...lessonSwitch.invitation, lessonSwitch.otherRun);
-  return toNextUnit(state);
+function inLesson(state) {
+  const { article, commentary, playing } = state;
+  const next = article?.sections[stepOf(state, 1)];
+  if (!article || !next) return toNextUnit(state);
+  const step = { label: 'Next', about: '', busy: false, steps: true };
+  if (isAsking(state) && !playing)
+    return { ...step, label: 'Just show me', about: 'Skip the question' };
+  if (!next.stop || next.run === commentary?.lesson?.run) return step;
+  return { ...step, label: article.rule ? 'Switch it off' : 'Compare', about: article.switch };
 }
 
 /**

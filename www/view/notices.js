@@ -86,8 +86,12 @@ export class Notices {
     if (!view) return;
     const { completed, running } = view.phase;
     const done = completed > 0 && running === 0 ? `Phase ${completed} is complete. ` : '';
-    const parts = [caption.id === '' && 'headline', 'prediction-text', 'outcome'];
-    const texts = parts.map((id) => id && document.getElementById(id)?.textContent?.trim());
+    const parts = [
+      caption.id === '' && '#headline',
+      '.asking [data-testid=prediction] p',
+      '#prediction > p',
+    ];
+    const texts = parts.map((it) => it && document.querySelector(it)?.textContent?.trim());
     const text = done + texts.filter(Boolean).join(' ');
     if (text === this.announced || text === '') return;
     const nowMs = performance.now();

@@ -149,9 +149,12 @@ export class Scene {
       return;
     this.headlineId = headlineId;
     const focus = focusOf(state);
-    const log = logOf(focus, state, view);
+    const log = hiddenOf(state).includes('log') ? null : logOf(focus, state, view);
     this.paper = (log && focus?.paper) ?? null;
-    this.call = callOf(this.paper, state);
+    const hidden = hiddenOf(state);
+    this.call =
+      hidden.includes('fields') && selection.kind !== 'message' ? null : callOf(this.paper, state);
+    this.root.classList.toggle('no-roles', hidden.includes('roles'));
     this.root.classList.toggle('paper', this.paper !== null);
     this.root.classList.toggle('calling', this.call !== null);
     const geometry = this.#fit(view, state, focus, log);
@@ -252,7 +255,8 @@ export class Scene {
       values: details?.showsValues ? view.keySpace.last - view.keySpace.first + 1 : 0,
       logShard: log?.shard ?? 0,
       isPaper: this.paper !== null,
-      hasVariables: this.paper !== null,
+      hasVariables: this.paper !== null && !hiddenOf(state).includes('variables'),
+      hidden: hiddenOf(state),
       entries: this.paper
         ? Math.max(PAPER_ENTRIES, log?.indexes.length ?? 0)
         : hasClient || !keyed
@@ -452,14 +456,21 @@ function isLesson(state) {
 }
 
 /**
+ * The parts of the stage that a lesson has not introduced.
+ * @param {State} state
+ */
+function hiddenOf({ article, commentary, isDetailed }) {
+  return (commentary?.lesson?.isFollowed && !isDetailed && article?.hidden) || [];
+}
+
+/**
  * Whether the run is about its logs alone, so that keys and client fold away.
  * @param {State} state
  */
 function isBare(state) {
-  const { client, followsLesson, lesson } = state.commentary ?? {};
-  return (
-    Boolean(focusOf(state)?.paper) && client?.requests.length === 0 && !(followsLesson && lesson)
-  );
+  const { client, lesson } = state.commentary ?? {};
+  const willAsk = lesson?.isFollowed && state.article?.hasRequests;
+  return Boolean(focusOf(state)?.paper) && client?.requests.length === 0 && !willAsk;
 }
 
 /**

@@ -6,6 +6,7 @@ import { isRecorded } from '../engine/embedded.js';
 import { hue, plural } from '../format.js';
 import { html, nothing, render, repeat } from '../vendor/lit-html.js';
 import { headlineOf, momentOf } from './headline.js';
+import { placeOf, stepOf } from './lesson.js';
 import { continuationOf, nextAction } from './next-action.js';
 import { failureAhead } from './violation.js';
 
@@ -82,12 +83,12 @@ export class Story {
     const { captions, index, headline } = seenCaptions(state);
     if (!headline) return;
     const { id, text, details } = headline;
-    setReason(this.previousCaption, index > 0 ? '' : 'This is the first sentence');
-    const isLast = index === captions.length - 1;
-    setReason(
-      this.nextCaption,
-      isLast && !continuationOf(state) ? 'This is the last sentence' : '',
-    );
+    const [isFirst, isLast] =
+      placeOf(state) >= 0
+        ? [stepOf(state, -1) < 0, stepOf(state, 1) < 0]
+        : [index <= 0, index === captions.length - 1 && !continuationOf(state)];
+    setReason(this.previousCaption, isFirst ? 'This is the first sentence' : '');
+    setReason(this.nextCaption, isLast ? 'This is the last sentence' : '');
     // Until its first sentence, a scenario's question is the headline itself.
     const challenge = state.commentary?.challenge;
     // A narrow window has no other place for the goal.
@@ -95,7 +96,7 @@ export class Story {
       HAS_COLUMN.matches || headline.topic === 'goal'
         ? challenge?.title
         : challenge?.goal.replaceAll('**', '');
-    const isChanged = state.commentary?.lesson && !state.commentary.followsLesson;
+    const isChanged = state.commentary?.lesson?.isFollowed === false;
     setText(
       this.question,
       (view.scenario?.title ?? task ?? '') + (isChanged ? ' (with your changes)' : ''),

@@ -1,12 +1,15 @@
-//! `cargo xtask dist`: the page as a folder for any static host, and as one file that opens from disk.
+//! `cargo xtask dist`: the page as a folder for any static host, with the course as static pages, and as one file that opens from disk.
 
 use std::path::Path;
 
 use anyhow::{Result, bail};
+use duct::cmd;
 use xtask::project::{ENGINE, Project};
+use xtask::{process, step};
 
 use crate::page::{self, Build};
-use crate::setup::npm;
+use crate::serve;
+use crate::setup::{browsers, npm};
 
 /// Builds the page for publication and writes it to the folder `out`.
 pub(crate) fn run(project: &Project, out: &Path) -> Result<()> {
@@ -14,7 +17,12 @@ pub(crate) fn run(project: &Project, out: &Path) -> Result<()> {
     refuse_unrelated_folder(&out)?;
     npm::set_up(project)?;
     page::build(project, Build::Published)?;
-    page::publish(project, &out)
+    page::publish(project, &out)?;
+    // A browser takes the pictures.
+    let (server, browser) = (serve::files(&out)?, browsers::chromium(project)?);
+    let script = project.root.join("xtask/src/page_tools/course.mjs");
+    let command = cmd!("node", script, server.url(), &out, browser);
+    step::step("the course as static pages", || process::run(&command, "course.mjs"))
 }
 
 /// Fails if the folder, which will be replaced, contains files that `dist` did not write.

@@ -7,8 +7,8 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, ensure};
 use duct::cmd;
-use xtask::files::{copy_file, files_below};
-use xtask::project::Project;
+use xtask::files::{copy_file, copy_folder, files_below};
+use xtask::project::{COURSE, Project};
 use xtask::{process, step};
 
 use crate::page::{self, Build};
@@ -53,6 +53,7 @@ fn copy_sources(project: &Project, folder: &Path) -> Result<()> {
     for file in ROOT_FILES {
         copy_file(&project.root.join(file), &folder.join(file))?;
     }
+    copy_folder(&project.root.join(COURSE), &folder.join(COURSE))?;
     let crates = crates_of(project)?;
     for name in &crates {
         let source = project.root.join(name);

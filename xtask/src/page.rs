@@ -8,7 +8,8 @@ use std::time::UNIX_EPOCH;
 
 use anyhow::{Context, Result};
 use duct::{Expression, cmd};
-use xtask::project::{ENGINE, Project};
+use xtask::files::copy_folder;
+use xtask::project::{COURSE, ENGINE, Project};
 use xtask::{process, step};
 
 use crate::setup::rust::{self, WASM};
@@ -83,7 +84,9 @@ fn engine(project: &Project, build: Build, to: &Path) -> Result<()> {
         tool.wait().context("the program that makes the bindings does not build")?;
         built
     })?;
-    write_module(project, &module(project, build, package), ENGINE_PACKAGE, to)
+    write_module(project, &module(project, build, package), ENGINE_PACKAGE, to)?;
+    // The engine fetches a lesson's file when it starts that lesson.
+    copy_folder(&project.root.join(COURSE), &to.join(COURSE))
 }
 
 fn cargo_build(project: &Project, arguments: &[&str]) -> Expression {

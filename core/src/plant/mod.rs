@@ -89,7 +89,9 @@ pub enum PlantError {
     )]
     NotInThisBuild(String),
     /// No planted bug has that name.
-    #[error("there is no planted bug {0}: `cargo xtask swarm --list-plants` names them")]
+    #[error(
+        "there is no planted bug {0}: docs/lessons.md names those of the lessons, and `cargo xtask swarm --list-plants` all"
+    )]
     Unknown(String),
 }
 

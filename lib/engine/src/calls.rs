@@ -49,8 +49,29 @@ pub trait Host {
     }
 
     /// The script of a built-in scenario that only prepares the cluster for the reader's own commands; otherwise empty.
-    fn setup_script(&self) -> &str {
-        ""
+    fn setup_script(&self) -> String {
+        String::new()
+    }
+
+    /// Plays the lesson of these options, to find the mistakes that only a run shows.
+    ///
+    /// # Errors
+    /// Names the line of the first one.
+    fn check_lesson(_options: &Self::Options) -> Result<(), CallError> {
+        Ok(())
+    }
+
+    /// Replaces the run by one that follows a script or a lesson. Options that it sets replace those given here.
+    ///
+    /// # Errors
+    /// If the text or the options are invalid.
+    fn start_text(&mut self, options: &Self::Options, text: &str) -> Result<(), CallError> {
+        let session = match options.of_lesson(text).transpose()? {
+            Some(options) => Self::check_lesson(&options).map(|()| Session::new(&options))??,
+            None => start_script(options, text)?,
+        };
+        self.replace(session);
+        Ok(())
     }
 
     /// Completes a script, so that it gives the same run from the start of any page.
@@ -61,21 +82,18 @@ pub trait Host {
     /// # Errors
     /// If the script has a mistake.
     fn complete_script(&self, text: &str, prelude: Option<&str>) -> Result<String, CallError> {
+        if let Some(lesson) = self.simulation().options().of_lesson(text) {
+            return Ok(lesson.map(|_| text.into())?);
+        }
+        let setup = self.setup_script();
         let has_options = ScriptFile::<Self::Options>::parse(text)?.has_options();
-        let prelude = prelude.unwrap_or(if has_options { "" } else { self.setup_script() });
+        let prelude = prelude.unwrap_or(if has_options { "" } else { &setup });
         let gap = if prelude.is_empty() { "" } else { "\n" };
         Ok(ScriptFile::complete(&format!("{prelude}{gap}{text}"), self.simulation().options())?)
     }
 }
 
-/// Starts a run that follows a script. Options that the script sets replace those given here.
-///
-/// # Errors
-/// If the script or the options are invalid.
-pub fn start_script<O: RunOptions>(
-    options: &O,
-    text: &str,
-) -> Result<Session<O::Cluster>, CallError> {
+fn start_script<O: RunOptions>(options: &O, text: &str) -> Result<Session<O::Cluster>, CallError> {
     let file = ScriptFile::<O>::parse(text)?;
     if file.script.steps.is_empty() && !file.has_options() {
         return Err("the script is empty".into());
@@ -97,7 +115,7 @@ pub fn read_seed(seed: &str) -> Result<u64, CallError> {
 
 /// The names that the calls use, except for the host's own types.
 pub mod prelude {
-    pub use super::{CallError, Host, read_seed, start_script};
+    pub use super::{CallError, Host, read_seed};
     pub use crate::cluster::{RunOptions as _, SimulatedCluster as _};
     pub use crate::command::Command;
     pub use crate::difference::{Comparison, RunSummary};
@@ -135,7 +153,7 @@ macro_rules! declare_calls {
             /// Replaces the run by a new one that follows a script.
             fn startScript(&mut self, options: StartOptions, script: String) -> () {
                 let options = self.options_of(options)?;
-                self.replace(start_script(&options, &script)?);
+                self.start_text(&options, &script)?;
             }
 
             /// Replaces the run by a saved, a shared or a recorded one, at its beginning. Returns its bookmark, if it has
@@ -149,11 +167,10 @@ macro_rules! declare_calls {
             /// Goes back to the beginning of the run and forgets its commands and branches. Runs the script, if there
             /// is one.
             fn restart(&mut self, script: Option<String>) -> () {
-                let session = match script {
-                    Some(script) => start_script(&self.options_without_scenario(), &script)?,
-                    None => self.session().restarted()?,
-                };
-                self.replace(session);
+                match script {
+                    Some(script) => self.start_text(&self.options_without_scenario(), &script)?,
+                    None => self.replace(self.session().restarted()?),
+                }
             }
 
             /// The run with all its branches as text, and whether it has had no command or script since its start.
@@ -176,6 +193,9 @@ macro_rules! declare_calls {
 
             /// Runs a script, starting at the current moment.
             fn runScript(&mut self, text: String) -> () {
+                if self.simulation().options().of_lesson(&text).is_some() {
+                    Err("a lesson has its own start: run it from the start")?;
+                }
                 let file = ScriptFile::parse(&text)?;
                 file.check_run(self.simulation().options())?;
                 self.session_mut().run_script(file.script)?;
@@ -183,10 +203,11 @@ macro_rules! declare_calls {
 
             /// The line for which `runScript`, or else `restart`, refuses a script; `null` if no line is to blame.
             fn lineOfMistake(&mut self, text: String, fromStart: bool) -> Option<u32> {
-                let checked = ScriptFile::parse(&text).and_then(|file| match fromStart {
+                let of_script = || ScriptFile::parse(&text).and_then(|file| match fromStart {
                     true => file.options_from(&self.options_without_scenario()).map(drop),
                     false => file.check_run(self.simulation().options()),
                 });
+                let checked = self.simulation().options().of_lesson(&text).map_or_else(of_script, |it| it.map(drop));
                 checked.err().map(|error| error.line)
             }
 
@@ -368,14 +389,14 @@ macro_rules! declare_calls {
                 ReplayStatistics::of(&outcomes)
             }
 
-            /// The title of a script; '' if it has none.
+            /// The title of a script or a lesson; '' if it has none.
             fn scriptTitle(text: String) -> String {
-                ScriptFile::parse(&text)?.script.title().unwrap_or_default().into()
+                ScriptFile::title_and_caption(&text)?.0
             }
 
-            /// The first caption of a script; '' if it has none.
+            /// The first caption of a script, or the first paragraph of a lesson; '' if it has none.
             fn firstCaption(text: String) -> String {
-                ScriptFile::parse(&text)?.script.first_caption().unwrap_or_default().into()
+                ScriptFile::title_and_caption(&text)?.1
             }
 
             /// Whether this build has made a recording, and the digest of the sources of the build that has.

@@ -190,16 +190,11 @@ impl<C: SimulatedCluster> Session<C> {
     #[doc(hidden)]
     pub fn authored_until_ns(&self) -> u64 {
         let given = &self.tree.current().given;
-        let scenario = self.run.simulation().options().scenario();
         let is_told = |script: &Script| script.steps.iter().any(ScriptStep::is_narration);
-        let authored_commands = match (self.run.scripts().last(), scenario) {
-            (Some(last), _) if is_told(&last.script) => Some(last.at.commands),
-            (Some(_), scenario) => scenario.map(|_| 0),
+        let authored_commands = match self.run.scripts().last() {
+            Some(last) => is_told(&last.script).then_some(last.at.commands),
             // A recording does not say which commands came from a script.
-            (None, Some(scenario)) => Script::parse(&scenario.script)
-                .map(|script| script.steps.iter().filter(|step| step.command.is_some()).count())
-                .ok(),
-            (None, None) => given.iter().rposition(|it| it.timed.command.is_narration()),
+            None => given.iter().rposition(|it| it.timed.command.is_narration()),
         };
         authored_commands.map_or(0, |count| {
             given
@@ -340,7 +335,7 @@ impl<C: SimulatedCluster> Session<C> {
     pub fn script(&self) -> String {
         let run = self.run.simulation();
         let mut writer = ScriptWriter::default();
-        for timed in run.log().commands() {
+        for timed in run.log().commands().iter().filter(|it| it.command != Command::Mark) {
             let mut command = timed.command.clone();
             let id = command.message_mut().copied();
             writer.add(timed, id.and_then(|id| message_by_id(run, id, timed.time_ns)));

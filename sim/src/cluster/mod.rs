@@ -166,7 +166,7 @@ impl Cluster {
                 self.runtime.reseed(salt);
                 Ok(())
             }
-            Command::Title { .. } | Command::Say { .. } => command.check_text(),
+            Command::Title { .. } | Command::Say { .. } | Command::Mark => command.check_text(),
             _ => match command.operation() {
                 Some((key, operation)) => self.submit_operation(key, operation),
                 None => self.inject(command),

@@ -2,14 +2,12 @@
 
 use serde::Serialize;
 
-use super::topic::Topic;
 use super::wording::Sentence;
-use super::{
-    Deviation, LessonView, Narrator, Outline, Part, PredictionView, Reading, SplitEntry,
-    SwitchView, ToldStep,
-};
+use super::{Narrator, Part, Reading, SplitEntry, ToldStep};
 use crate::cluster::Cluster;
+use crate::deviation::Deviation;
 use crate::stage::{ClientHistory, Focus, Subject};
+use crate::topic::Topic;
 use crate::view::{Availability, CaptionView, Obstacle, Statement, Trouble, View};
 use shardscope_core::id::{NodeId, ShardId};
 use shardscope_core::runtime::Time;
@@ -32,16 +30,10 @@ pub struct Commentary {
     pub split_entry: Option<SplitEntry>,
     /// The node that is down or paused, and without which the running phase cannot end.
     pub awaited_node: Option<u16>,
-    /// The lesson that the run belongs to.
+    /// The place of the run in a lesson that has an article.
     pub lesson: Option<LessonView>,
-    /// The switch to the other run of that lesson.
-    pub lesson_switch: Option<SwitchView>,
-    /// Whether it has had no commands but those of that lesson.
-    pub follows_lesson: bool,
     /// The label of the rule that is switched off, by a lesson or by a script.
-    pub rule_off: Option<&'static str>,
-    /// The question of that lesson, while the run follows it.
-    pub prediction: Option<PredictionView>,
+    pub rule_off: Option<String>,
     /// Whether the page offers what a teacher needs: requests, walls and timers.
     pub has_classroom_tools: bool,
     /// Whether the election timers are held.
@@ -52,6 +44,18 @@ pub struct Commentary {
     pub challenge: Option<ChallengeView>,
     /// The nodes that count as upgraded, if that challenge asks for it.
     pub upgraded: Vec<u16>,
+}
+
+/// Which run of a lesson this is.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(feature = "types", derive(ts_rs::TS), ts(rename = "Lesson"))]
+#[serde(rename_all = "camelCase")]
+#[non_exhaustive]
+pub struct LessonView {
+    /// 1 for the run after the lesson's switch, and otherwise 0.
+    pub run: usize,
+    /// Whether it has had no commands but those of the lesson.
+    pub is_followed: bool,
 }
 
 /// A challenge, as the page shows it.
@@ -77,6 +81,11 @@ pub(crate) struct Context {
     pub(crate) phase: PhaseState,
     pub(crate) goal: Option<Goal>,
     pub(crate) reading: Reading,
+    /// The run of a lesson that has an article.
+    pub(crate) lesson_run: Option<usize>,
+    pub(crate) rule_off: Option<String>,
+    /// Finds the lesson that explains a topic.
+    pub(crate) lesson_about: fn(Topic) -> Option<(&'static str, &'static str)>,
 }
 
 /// The goal of a challenge. It replaces the sentences before the reader's first command.
@@ -118,7 +127,7 @@ pub struct StepCaption {
     pub nodes: Vec<u16>,
     /// When its picture is clearest, such as while its message travels; `None` until that is known.
     pub holds_ns: Option<u64>,
-    /// Whether playback stops at that moment, because the reader may want to answer or to act.
+    /// Whether playback stops at that moment, because the reader may want to act.
     pub awaits_reader: bool,
     /// What the stage shows of its subject now. Only the headline has this, and the other steps of its instant.
     pub focus: Option<Focus>,
@@ -174,26 +183,26 @@ impl Narrator {
         let headline_ns = headline.as_ref().and_then(|it| it.caption.shown_ns);
         let all = earlier.filter(|it| Some(&it.caption.id) != id.as_ref()).chain(headline);
         let requests = self.requests.history();
-        let lesson = self.lesson_past.as_ref().filter(|_| requests.is_some());
+        let past = self.past.as_ref().filter(|_| requests.is_some());
         let focus = |line: &Line| {
             let told = line.told.as_ref();
             let entries = told.map_or(&[][..], |told| &told.sentence.entries);
             let call = told.and_then(|told| told.call.as_ref());
             let subject = told.map_or_else(|| subject_of(&line.caption, view), ToldStep::subject);
             (line.caption.shown_ns == headline_ns)
-                .then(|| subject.focus(entries, call, lesson, cluster, view))?
+                .then(|| subject.focus(entries, call, past, cluster, view))?
         };
-        let prediction = self.outline.as_ref().and_then(Outline::prediction);
-        let awaits_reader = |line: &Line| match &prediction {
-            Some(prediction) => prediction.asked_at == line.caption.id,
-            None => holds_timers && line.told.as_ref().is_some_and(|it| it.sentence.is_decisive),
+        let finish = |line: Line| {
+            let sentence = line.told.as_ref().map(|it| &it.sentence);
+            StepCaption {
+                awaits_reader: holds_timers && sentence.is_some_and(|it| it.is_decisive),
+                why: sentence.and_then(|it| (context.lesson_about)(it.topic)),
+                ..line.finish(focus)
+            }
         };
-        let finish =
-            |line: Line| StepCaption { awaits_reader: awaits_reader(&line), ..line.finish(focus) };
         Commentary {
             steps: all.map(finish).collect(),
-            prediction,
-            has_classroom_tools: lesson.is_some(),
+            has_classroom_tools: past.is_some(),
             holds_timers,
             has_headline,
             is_narrated,
@@ -202,13 +211,13 @@ impl Narrator {
             challenge: context.goal.as_ref().map(|goal| goal.challenge),
             upgraded: Vec::new(),
             awaited_node: context.phase.awaited_node.map(|node| node.0),
-            lesson: None,
-            lesson_switch: None,
-            rule_off: None,
+            lesson: context
+                .lesson_run
+                .map(|run| LessonView { run, is_followed: self.is_in_lesson() }),
+            rule_off: context.rule_off.clone(),
             client: requests
-                .filter(|it| lesson.is_some() || !it.is_empty())
+                .filter(|it| past.is_some() || !it.is_empty())
                 .map(|it| ClientHistory::of(&it, view)),
-            follows_lesson: self.is_in_lesson(),
         }
     }
 }

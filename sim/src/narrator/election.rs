@@ -7,7 +7,7 @@ use super::step::{ElectionStep, Step};
 use super::write_path::reached;
 use crate::cluster::Cluster;
 use crate::observer::ClusterHistory;
-use crate::stage::{LessonPast, NoVote};
+use crate::stage::{NoVote, Past};
 use shardscope_core::event::{EventKind, Role};
 use shardscope_core::id::{NodeId, ShardId};
 use shardscope_core::majority::is_majority;
@@ -57,7 +57,7 @@ impl Elections {
         &mut self,
         event: &EventKind,
         cluster: &Cluster,
-        past: Option<&LessonPast>,
+        past: Option<&Past>,
     ) -> Option<Step> {
         if let EventKind::ElectionForced { shard, node, .. } = *event {
             self.follow(shard, cluster.runtime.now());
@@ -142,7 +142,7 @@ fn step_of(
     event: &EventKind,
     shard: ShardId,
     cluster: &Cluster,
-    past: Option<&LessonPast>,
+    past: Option<&Past>,
 ) -> Option<ElectionStep> {
     let (kind, is_reply, from, to) = match *event {
         EventKind::RoleChanged { node, role: Role::Leader, .. } => {
@@ -178,11 +178,7 @@ fn step_of(
 
 /// Whether the newest term has several candidates, all answers have arrived, and the voters that are left would give
 /// none of them a majority.
-fn split_vote(
-    shard: ShardId,
-    cluster: &Cluster,
-    past: Option<&LessonPast>,
-) -> Option<ElectionStep> {
+fn split_vote(shard: ShardId, cluster: &Cluster, past: Option<&Past>) -> Option<ElectionStep> {
     let replicas: Vec<_> =
         cluster.nodes.iter().filter_map(|it| cluster.running_replica(it.id(), shard)).collect();
     let term = replicas.iter().filter_map(|it| Some(it.raft.as_ref()?.term)).max()?;

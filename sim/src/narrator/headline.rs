@@ -5,9 +5,9 @@ use std::time::Duration;
 use serde::Deserialize;
 
 use super::commentary::{Context, Line};
-use super::topic::Topic;
 use super::wording::{self, Sentence};
 use super::{Narrator, Part, ToldStep};
+use crate::topic::Topic;
 use crate::view::{Availability, View};
 use shardscope_core::runtime::Time;
 

@@ -2,31 +2,26 @@
 //!
 //! A follower for each kind of change turns events into typed [`Step`]s, each at the event that makes it true. The
 //! narrator follows one election and one change of a shard at a time, so that their steps read as a story. `wording`
-//! gives each step its words and its subject, a scenario's `outline` selects steps, and `headline` chooses the
+//! gives each step its words and its subject, the `outline` of a lesson selects its stops, and `headline` chooses the
 //! sentence on top. Nothing here changes the cluster.
 
 mod change;
 mod commentary;
-mod deviation;
 mod divergence;
 mod drain;
 mod dropped;
 mod election;
 mod headline;
-mod lesson_view;
-mod measurements;
 mod merge;
 mod nodes;
 mod outline;
 mod phase_result;
 mod phases;
-mod prediction;
 mod relocation;
 mod requests;
 mod split;
 pub(crate) mod step;
 mod takeover;
-mod topic;
 mod wording;
 mod write_path;
 
@@ -34,29 +29,24 @@ use std::time::Duration;
 
 use crate::cluster::Cluster;
 use crate::command::Command;
+use crate::lesson::Facts;
 use crate::observer::ClusterHistory;
 use crate::phase::PhasePlan;
-use crate::stage::{Call, Exchange, LessonPast, Subject, Which};
+use crate::stage::{Call, Exchange, Past, Subject, Which};
+use crate::topic::Topic;
 use crate::view::{CaptionView, View};
-pub use commentary::{ChallengeView, Commentary};
+pub use commentary::{ChallengeView, Commentary, LessonView};
 pub(crate) use commentary::{Context, Goal, PhaseState};
-pub(crate) use deviation::Deviation;
 pub use headline::Reading;
-pub use lesson_view::LessonView;
-pub(crate) use lesson_view::{RuleView, SwitchView};
-use measurements::Measurement;
-pub(crate) use measurements::Measurements;
 pub(crate) use nodes::Nodes;
-pub(crate) use outline::{Cue, Ending, Impact, Outline, Stop, Variant, Words};
+use outline::Occurrence;
+pub(crate) use outline::Outline;
 pub use phases::CaptionTimes;
-use prediction::PredictionView;
-pub(crate) use prediction::{Claim, Guess, Prediction};
 use shardscope_core::event::Event;
 use shardscope_core::id::NodeId;
 use shardscope_core::runtime::Time;
 use split::SplitEntry;
 use step::{Background, ElectionStep, MoveStep, PhaseStep, Step};
-pub(crate) use topic::Topic;
 use wording::{Hold, Sentence};
 
 /// Maximum number of steps that are kept, besides the story. The page remembers those that it has shown.
@@ -82,8 +72,8 @@ pub(crate) struct Narrator {
     drain: drain::Drain,
     requests: requests::Requests,
     dropped: dropped::DroppedMessages,
-    /// `None` if the run is no lesson, has all rules and no given logs, and has never had its timers held.
-    lesson_past: Option<LessonPast>,
+    /// `Some` if the stage shows every entry and message: in a lesson, with given logs, or once the timers were held.
+    past: Option<Past>,
     /// The number of the last event at the last update.
     seen: u64,
     /// The number of the last event at which the page must stop: for a new step, or to learn when that holds.
@@ -107,6 +97,13 @@ struct ToldStep {
     sentence: Sentence,
 }
 
+/// When a sentence of the story appears, and when its picture is clearest.
+pub(crate) struct Picture {
+    pub(crate) id: String,
+    pub(crate) told_ns: u64,
+    pub(crate) holds_ns: u64,
+}
+
 /// How a step belongs to the narration.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Part {
@@ -122,8 +119,8 @@ enum Part {
 }
 
 impl Narrator {
-    pub(crate) fn new(outline: Option<Outline>, is_lesson: bool) -> Self {
-        Self { outline, lesson_past: is_lesson.then(LessonPast::default), ..Self::default() }
+    pub(crate) fn new(outline: Option<Outline>, is_detailed: bool) -> Self {
+        Self { outline, past: is_detailed.then(Past::default), ..Self::default() }
     }
 
     pub(crate) fn last_told_event(&self) -> u64 {
@@ -137,7 +134,7 @@ impl Narrator {
 
     /// Takes those voters from each candidate's count that have stored its vote without sending it.
     pub(crate) fn remove_unsent_votes(&self, view: &mut View) {
-        let Some(past) = &self.lesson_past else { return };
+        let Some(past) = &self.past else { return };
         for candidate in view.replicas.iter_mut().filter(|it| !it.votes_granted.is_empty()) {
             let granted = candidate.votes_granted.iter().copied();
             candidate.votes_granted = granted
@@ -146,18 +143,24 @@ impl Narrator {
         }
     }
 
-    pub(crate) fn last_request(&self) -> Option<Exchange> {
-        self.requests.last()
+    pub(crate) fn pictures(&self) -> Vec<Picture> {
+        let picture = |told: &ToldStep| Picture {
+            id: told.id.clone(),
+            told_ns: told.at.as_nanos(),
+            holds_ns: told.holds_at.unwrap_or(told.at).as_nanos(),
+        };
+        self.told.iter().filter(|told| told.is_story()).map(picture).collect()
     }
 
-    pub(crate) fn measurements(&self) -> Option<&Measurements> {
-        self.outline.as_ref().map(|it| &it.measurements)
+    /// The facts at each stop of the outline.
+    pub(crate) fn facts(&self) -> &[Option<Facts>] {
+        self.outline.as_ref().map_or(&[], |it| &it.facts)
     }
 
     /// Notes what a command may destroy.
     pub(crate) fn expect_command(&mut self, command: &Command, cluster: &Cluster) {
         self.dropped.expect_command(command, cluster);
-        if let Some(past) = &mut self.lesson_past {
+        if let Some(past) = &mut self.past {
             past.look_at_memory(cluster);
         }
     }
@@ -169,12 +172,11 @@ impl Narrator {
         cluster: &Cluster,
         history: &ClusterHistory,
     ) {
-        let measures = *command == Command::Load { on: true } && self.requests.has_load();
         self.is_overtaken = true;
-        self.phases.is_authored |= command.is_narration();
+        self.phases.is_authored |= command.is_narration() && *command != Command::Mark;
         self.outline.take_if(|outline| !outline.expects(command));
         if cluster.holds_timers() {
-            self.lesson_past.get_or_insert_default();
+            self.past.get_or_insert_default();
         }
         if command.is_repair() {
             self.last_repair = cluster.runtime.now();
@@ -195,15 +197,13 @@ impl Narrator {
         let step = step
             .or_else(|| Background::of(command, cluster).filter(|_| is_told).map(Step::Background));
         self.offer(step, cluster);
-        match measures {
-            true => self.tell_stop(Cue::Measure(&Measurement::read(cluster, history)), cluster),
-            false => self.tell_stop(Cue::Command(command), cluster),
-        };
+        self.reach(Occurrence::Command(command), cluster);
+        self.tell_stops(cluster, history);
     }
 
     /// Notes an event. `cluster` is in the state after all events of this instant.
     pub(crate) fn note(&mut self, event: &Event, cluster: &Cluster) {
-        if let Some(past) = &mut self.lesson_past {
+        if let Some(past) = &mut self.past {
             past.note(&event.kind, cluster);
             if !self.requests.has_load() {
                 past.calls.note(&event.kind, cluster);
@@ -218,7 +218,7 @@ impl Narrator {
                 _ => self.tell_phase(phase, step, cluster),
             }
         }
-        let step = self.elections.note(&event.kind, cluster, self.lesson_past.as_ref());
+        let step = self.elections.note(&event.kind, cluster, self.past.as_ref());
         self.offer(step, cluster);
         let step = match self.shows_every_entry() {
             true => self.takeovers.note(
@@ -237,10 +237,7 @@ impl Narrator {
         self.offer(step, cluster);
         let step = self.dropped.note(&event.kind, cluster);
         self.offer(step, cluster);
-        if let Some(outline) = &mut self.outline {
-            outline.measurements.note(&event.kind, cluster);
-        }
-        self.tell_stop(Cue::Event(&event.kind), cluster);
+        self.reach(Occurrence::Event(&event.kind), cluster);
         if let Some(step) = self.outline.as_ref().and_then(|_| Outline::step_of(event)) {
             self.select(&step, None, cluster);
         }
@@ -248,6 +245,7 @@ impl Narrator {
 
     /// Looks for the steps that no single event marks, such as the end of a move.
     pub(crate) fn update(&mut self, cluster: &Cluster, history: &ClusterHistory) {
+        self.tell_stops(cluster, history);
         self.update_calls(cluster);
         // The page can stop only at an event.
         if std::mem::replace(&mut self.seen, cluster.trace.seq()) == self.seen {
@@ -270,9 +268,7 @@ impl Narrator {
         self.offer(step, cluster);
         let step = self.dropped.update(cluster.runtime.now());
         self.offer(step, cluster);
-        if let Some(outline) = &mut self.outline {
-            outline.measure(history, cluster.runtime.now());
-        }
+        self.tell_stops(cluster, history);
         if let Some(newest) = self.told.last_mut().filter(|it| it.holds_at.is_none())
             && newest.find_subject(cluster)
         {
@@ -281,7 +277,7 @@ impl Narrator {
     }
 
     fn update_calls(&mut self, cluster: &Cluster) {
-        let Some(past) = self.lesson_past.as_mut().filter(|_| !self.requests.has_load()) else {
+        let Some(past) = self.past.as_mut().filter(|_| !self.requests.has_load()) else {
             return;
         };
         past.calls.look_at_receivers(cluster);
@@ -294,14 +290,7 @@ impl Narrator {
     }
 
     fn current_call(&self) -> Option<&Call> {
-        self.lesson_past.as_ref()?.calls.current()
-    }
-
-    /// Tells the answer of a scenario.
-    pub(crate) fn end_script(&mut self, cluster: &Cluster, history: &ClusterHistory) {
-        if let Some(ending) = self.outline.as_ref().and_then(|it| it.ending(cluster, history)) {
-            self.tell(ending, Some("ending"), Part::Story(0), cluster);
-        }
+        self.past.as_ref()?.calls.current()
     }
 
     /// Whether a command still lacks the step that says how it ended, or why it is stuck.
@@ -327,7 +316,7 @@ impl Narrator {
 
     /// Tells a step, unless the scenario leaves it out.
     fn select(&mut self, step: &Step, phase: Option<u8>, cluster: &Cluster) {
-        if self.tell_stop(Cue::Step(step), cluster) || self.is_in_lesson() {
+        if self.reach(Occurrence::Step(step), cluster) || self.is_in_lesson() {
             return;
         }
         let part = match step {
@@ -360,72 +349,54 @@ impl Narrator {
             // A person can act after the winner has flushed its first entry, and before a follower has it.
             sentence.hold = wording::HOLD;
         }
-        let topic = sentence.topic.name();
+        let (topic, call) = (sentence.topic.name(), self.current_call().cloned());
         // A disturbed phase can repeat a step many times.
         match phase.filter(|_| self.told.iter().all(|told| told.id != topic)) {
-            Some(phase) => self.tell(sentence, Some(topic), Part::Story(phase), cluster),
-            None => self.tell(sentence, None, part, cluster),
+            Some(phase) => self.tell(sentence, Some(topic), Part::Story(phase), call, cluster),
+            None => self.tell(sentence, None, part, call, cluster),
         }
     }
 
     fn shows_every_entry(&self) -> bool {
-        self.lesson_past.is_some() && !self.requests.has_load()
+        self.past.is_some() && !self.requests.has_load()
     }
 
     fn is_in_lesson(&self) -> bool {
         self.outline.as_ref().is_some_and(Outline::tells_everything)
     }
 
-    /// Tells the scenario's next stop if this is its cue. Returns whether it is.
-    fn tell_stop(&mut self, cue: Cue<'_>, cluster: &Cluster) -> bool {
-        let Some(outline) = &mut self.outline else { return false };
-        let Some(stop) = outline.take(cue) else { return false };
-        let last = self.requests.last();
-        outline.decide(stop, last.as_ref(), cluster);
-        let mut sentence = match (stop.words, cue) {
-            (Words::OfStep, Cue::Step(step)) => wording::of(step),
-            (Words::Reworded(text, details), Cue::Step(step)) => {
-                let step = wording::of(step);
-                let own = wording::own(text, details, step.nodes.iter().next());
-                Sentence {
-                    subject: step.subject,
-                    entries: step.entries,
-                    deviation: step.deviation,
-                    ..own
-                }
-            }
-            (Words::OfStep | Words::Reworded(..), _) => unreachable!("a test tells each stop"),
-            (Words::Continued(text, details), _) => {
-                Sentence { subject: None, ..wording::own(text, details, None) }
-            }
-            (Words::Own(text, details), Cue::Event(event)) => {
-                wording::own(text, details, event.node())
-            }
-            (Words::Own(text, details), _) => wording::own(text, details, None),
-            (Words::Measured(text, details), _) => {
-                // The figures are true only at this instant. But the last picture must come after the end of the script.
-                let hold =
-                    if outline.is_over() { wording::HOLD } else { Hold::After(Duration::ZERO) };
-                Sentence { hold, ..wording::own(&text(&outline.measurements), details, None) }
-            }
-            (Words::Verdict(details), _) => {
-                let Some(last) = last else { return false };
-                wording::verdict(&last, details, cluster.runtime.now())
-            }
-        };
-        if matches!(cue, Cue::Step(Step::Background(Background::Crashed(_))))
-            && self.changes.is_under_way()
-        {
-            // What matters is how far the change has come.
-            sentence.subject = None;
-        }
-        self.tell(sentence, Some(stop.id), Part::Story(0), cluster);
-        true
+    /// Returns whether this reaches a stop of the outline.
+    fn reach(&mut self, what: Occurrence<'_>, cluster: &Cluster) -> bool {
+        let call = self.past.as_ref().and_then(|it| it.calls.current());
+        self.outline.as_mut().is_some_and(|it| it.note(what, call, cluster))
     }
 
-    fn tell(&mut self, mut sentence: Sentence, id: Option<&str>, part: Part, cluster: &Cluster) {
+    /// Tells the stops that this instant has reached. Their figures need the history of all its events.
+    fn tell_stops(&mut self, cluster: &Cluster, history: &ClusterHistory) {
+        while let Some(outline) = &mut self.outline
+            && let Some((id, mut sentence, call)) = outline.tell(&self.requests, cluster, history)
+        {
+            if sentence.topic == Topic::Crash && self.changes.is_under_way() {
+                // What matters is how far the change has come.
+                sentence.subject = None;
+            }
+            self.tell(sentence, Some(&id), Part::Story(0), call, cluster);
+        }
+    }
+
+    fn tell(
+        &mut self,
+        mut sentence: Sentence,
+        id: Option<&str>,
+        part: Part,
+        call: Option<Call>,
+        cluster: &Cluster,
+    ) {
         let last = self.told.last().map(|last| &last.sentence);
-        if !self.is_overtaken && last.is_some_and(|last| last.text == sentence.text) {
+        if !self.is_overtaken
+            && !self.is_in_lesson()
+            && last.is_some_and(|it| it.text == sentence.text)
+        {
             return;
         }
         if let Some(last) = last.filter(|_| sentence.subject.is_none()) {
@@ -438,7 +409,7 @@ impl Narrator {
             self.told.remove(oldest);
         }
         let id = id.map_or_else(|| format!("{}-{}", sentence.topic.name(), self.count), Into::into);
-        let (at, call) = (cluster.runtime.now(), self.current_call().cloned());
+        let at = cluster.runtime.now();
         let mut told = ToldStep { id, part, at, holds_at: None, call, sentence };
         told.find_subject(cluster);
         self.told.push(told);

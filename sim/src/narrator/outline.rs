@@ -1,166 +1,214 @@
-//! The outline of a built-in scenario: which of the narrator's steps it tells, and the answer with which it ends.
+//! Follows the stops of a lesson or a scenario: which one a command, an event or a step reaches, and its sentence.
 
 use std::collections::VecDeque;
+use std::rc::Rc;
 use std::time::Duration;
 
-use super::measurements::{Measurement, Measurements};
 use super::nodes::Nodes;
-use super::prediction::{Prediction, PredictionView};
-use super::step::{Background, ElectionStep, Reroute, Step};
-use super::topic::Topic;
-use super::wording::{self, Sentence};
+use super::requests::Requests;
+use super::step::{Background, ElectionStep, MoveStep, Reroute, Step};
+use super::wording::{self, Hold, Sentence};
 use crate::cluster::Cluster;
 use crate::command::Command;
+use crate::lesson::{BALANCING, Cue, Facts, Known, Lesson, LessonRun, Stop, Style, Words};
 use crate::observer::ClusterHistory;
-use crate::script::Script;
-use crate::stage::{Exchange, Subject};
-use shardscope_core::client::Client;
+use crate::stage::{Call, Exchange};
+use crate::topic::Topic;
 use shardscope_core::event::{Event, EventKind, OperationOutcome, Role};
-use shardscope_core::id::ClientId;
-use shardscope_core::runtime::Time;
+use shardscope_core::id::{NodeId, ShardId};
 
-/// A step that a scenario tells, once the earlier ones are told.
-#[derive(Debug)]
-pub(crate) struct Stop {
-    /// The id of its caption.
-    pub(crate) id: &'static str,
-    pub(crate) matches: fn(Cue<'_>) -> bool,
-    /// Whether later stops do not wait for it, because their order depends on the seed.
-    pub(crate) is_optional: bool,
-    pub(crate) variant: Variant,
-    pub(crate) words: Words,
-}
-
-/// What a stop can wait for.
+/// Something that has happened, and that a stop may wait for.
 #[derive(Clone, Copy)]
-pub(crate) enum Cue<'a> {
-    Step(&'a Step),
+pub(super) enum Occurrence<'a> {
     Command(&'a Command),
     Event(&'a EventKind),
-    /// `load on` while the load is on. That changes nothing, so a script marks a moment with it.
-    Measure(&'a Measurement),
+    Step(&'a Step),
 }
 
-/// Which runs of a lesson have a stop or a question: the first one, which has its rule, the second one, or both.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Variant {
-    Both,
-    With,
-    Without,
-}
-
-/// What a stop says.
-#[derive(Clone, Copy, Debug)]
-pub(crate) enum Words {
-    /// The sentence that its step has in every run.
-    OfStep,
-    /// A sentence and its details. `{node}` stands for the node of the event.
-    Own(&'static str, &'static str),
-    /// The same, with the picture of its step.
-    Reworded(&'static str, &'static str),
-    /// The same, with the subject of the sentence before it.
-    Continued(&'static str, &'static str),
-    /// A sentence about what the clients have got, and its details.
-    Measured(fn(&Measurements) -> String, &'static str),
-    /// What became of the client's last request, and these details.
-    Verdict(&'static str),
-}
-
-/// The last sentence of a scenario.
-#[derive(Clone, Copy, Debug)]
-pub(crate) enum Ending {
-    /// A sentence about the impact on clients. Without a subject, it keeps that of the sentence before it.
-    Answer(fn(&Impact) -> String, Option<Subject>),
-    /// The throughput at this time and at the end.
-    Throughput(Duration),
-    /// A client's median latency at this time and at the end.
-    Latency(ClientId, Duration),
-    /// The last stop is the ending. Such a scenario tells all of its faults itself.
-    LastStop,
-}
-
-/// What the clients have noticed of a scenario.
-pub(crate) struct Impact {
-    /// The longest time in which some keys could not be written.
-    pub(crate) pause_ns: u64,
-    pub(crate) failed: u64,
-}
-
-/// The part of a scenario that is still to be told.
 pub(crate) struct Outline {
-    stops: Vec<&'static Stop>,
-    commands: VecDeque<Command>,
-    ending: Ending,
-    details: &'static str,
-    /// The first figure of the ending.
-    before: Option<u64>,
+    lesson: Rc<Lesson>,
+    run: usize,
+    /// The number of the script's commands so far.
+    given: usize,
+    /// For each stop, the number of its cues that have come.
+    progress: Vec<usize>,
+    /// Those of each stop that the run has reached.
+    pub(crate) facts: Vec<Option<Facts>>,
+    /// The facts that accumulate between stops.
+    so_far: Facts,
+    /// The last cue that has come, and the number of the newest event then. Two steps can report the same election.
+    last: Option<(Cue, u64)>,
+    /// The stops that this instant has reached, until they are told.
+    reached: VecDeque<Reached>,
     clocks_ahead: Nodes,
-    prediction: Option<&'static Prediction>,
-    /// For each of its answers, whether it was right, and why.
-    results: Vec<(bool, &'static str)>,
-    pub(super) measurements: Measurements,
+}
+
+struct Reached {
+    stop: usize,
+    /// The node of its cue.
+    node: Option<NodeId>,
+    /// The sentence of its cue, if that is a step.
+    of_step: Option<Sentence>,
+    call: Option<Call>,
 }
 
 impl Outline {
-    pub(crate) fn new(
-        script: &str,
-        stops: Vec<&'static Stop>,
-        ending: Ending,
-        details: &'static str,
-        prediction: Option<&'static Prediction>,
-    ) -> Self {
-        let steps = Script::parse(script).expect("a test runs each scenario").steps;
-        let commands = steps.into_iter().filter_map(|step| step.command).collect();
+    pub(crate) fn new(lesson: Rc<Lesson>, run: usize) -> Self {
+        let stops = lesson.runs[run].stops.len();
         Self {
-            stops,
-            commands,
-            ending,
-            details,
-            before: None,
+            lesson,
+            run,
+            given: 0,
+            progress: vec![0; stops],
+            facts: vec![None; stops],
+            so_far: Facts::default(),
+            last: None,
+            reached: VecDeque::new(),
             clocks_ahead: Nodes::default(),
-            prediction,
-            results: Vec::new(),
-            measurements: Measurements::default(),
         }
     }
 
-    /// Settles the prediction if this stop decides it. `last` is the client's last request.
-    pub(super) fn decide(&mut self, stop: &Stop, last: Option<&Exchange>, cluster: &Cluster) {
-        if let Some(prediction) = self.prediction.filter(|it| it.stops.1 == stop.id) {
-            self.results = prediction.decide(last, &self.measurements, cluster);
-        }
+    fn script(&self) -> &LessonRun {
+        &self.lesson.runs[self.run]
     }
 
-    pub(super) fn prediction(&self) -> Option<PredictionView> {
-        self.prediction.map(|it| it.view(&self.results))
+    /// Whether the file tells all faults itself.
+    pub(super) fn tells_everything(&self) -> bool {
+        self.lesson.style != Style::Story
     }
 
-    /// Whether this is the script's next command. After any other, the ending may be false.
+    /// Whether this is the script's next command. After any other, the later stops may be false.
     pub(super) fn expects(&mut self, command: &Command) -> bool {
-        // A script describes a message, whose id only the run knows.
+        // A script describes a message, whose id only the run knows, and can name a node by its role.
         let mut scripted = command.clone();
         if let Some(id) = scripted.message_mut() {
             *id = 0;
         }
-        command.is_narration() || self.commands.pop_front() == Some(scripted)
-    }
-
-    pub(super) fn is_over(&self) -> bool {
-        self.stops.is_empty()
-    }
-
-    pub(super) fn tells_everything(&self) -> bool {
-        matches!(self.ending, Ending::LastStop)
-    }
-
-    /// The stop that the scenario tells now, if it has waited for this cue.
-    pub(super) fn take(&mut self, cue: Cue<'_>) -> Option<&'static Stop> {
-        let at = self.stops.iter().position(|stop| (stop.matches)(cue) || !stop.is_optional)?;
-        let stop = (self.stops[at].matches)(cue).then(|| self.stops.remove(at))?;
-        if let Cue::Measure(measurement) = cue {
-            self.measurements.add(stop.id, measurement.clone());
+        let next = self.script().commands.get(self.given);
+        if let (Some(node), Some(NodeId(0))) =
+            (scripted.node_mut(), next.cloned().and_then(|mut it| it.node_mut().copied()))
+        {
+            *node = NodeId(0);
         }
-        Some(stop)
+        let is_next = next == Some(&scripted);
+        let is_earlier_phase = matches!((command, next), (Command::Phase { phase }, Some(Command::Phase { phase: last })) if phase < last);
+        self.given += usize::from(is_next);
+        is_next || is_earlier_phase || command.is_narration()
+    }
+
+    /// Returns whether this reaches a stop. `call` is the one that the current event belongs to.
+    pub(super) fn note(
+        &mut self,
+        what: Occurrence<'_>,
+        call: Option<&Call>,
+        cluster: &Cluster,
+    ) -> bool {
+        if let Occurrence::Event(event) = what {
+            self.so_far.note(event, cluster);
+            if let Some((node, accepts)) = answer(event, call) {
+                self.so_far.answers.insert(node, accepts);
+            }
+        }
+        let Some(stop) = self.advance(what, call, cluster) else { return false };
+        let (of_step, node) = match what {
+            Occurrence::Step(step) => (Some(wording::of(step)), None),
+            Occurrence::Event(event) => (None, event.node()),
+            Occurrence::Command(_) => (None, None),
+        };
+        let node = node.or(of_step.as_ref().and_then(|it| it.nodes.iter().next()));
+        self.reached.push_back(Reached { stop, node, of_step, call: call.cloned() });
+        true
+    }
+
+    /// Counts the cue that this is, and returns its stop if it was the last one there.
+    fn advance(
+        &mut self,
+        what: Occurrence<'_>,
+        call: Option<&Call>,
+        cluster: &Cluster,
+    ) -> Option<usize> {
+        let (stops, seq) = (&self.script().stops, cluster.trace.seq());
+        let cue_of = |at: usize| stops[at].cues.get(self.progress[at]);
+        let is_reached = |at: usize| {
+            let is_again = |cue: &Cue| matches!((cue, &self.last), (Cue::Step(name, _), Some((Cue::Step(last, _), then))) if (name, seq) == (last, *then));
+            cue_of(at)
+                .is_some_and(|cue| self.matches(&stops[at], cue, what, call) && !is_again(cue))
+        };
+        let mut open = (0..stops.len()).filter(|at| cue_of(*at).is_some());
+        let at = open.find(|at| is_reached(*at) || !stops[*at].is_optional)?;
+        let (cue, cues) = (cue_of(at).filter(|_| is_reached(at))?.clone(), stops[at].cues.len());
+        self.last = Some((cue, seq));
+        self.progress[at] += 1;
+        (self.progress[at] == cues).then_some(at)
+    }
+
+    fn matches(&self, stop: &Stop, cue: &Cue, what: Occurrence<'_>, call: Option<&Call>) -> bool {
+        let is_on = |place: &Option<String>, nodes: Nodes, shard: Option<ShardId>| {
+            let names = nodes.iter().map(|it| it.to_string());
+            let mut names = names.chain(shard.map(|it| it.to_string()));
+            place.as_ref().is_none_or(|place| names.any(|name| name == *place))
+        };
+        match (cue, what) {
+            _ if self.given < stop.after => false,
+            (Cue::Mark, Occurrence::Command(Command::Mark)) => self.given == stop.after,
+            (Cue::Command(wanted), Occurrence::Command(_)) => {
+                self.script().commands[..self.given].last() == Some(wanted)
+            }
+            (Cue::Event(name, place), Occurrence::Event(event)) => {
+                event.name() == *name
+                    && is_on(place, event.node().into_iter().collect(), event.shard())
+            }
+            (Cue::Step(name, place), Occurrence::Step(step)) => {
+                let Sentence { topic, nodes, shard, .. } = wording::of(step);
+                let is_kind = matches!(step, Step::Move(_, MoveStep::Balancing { is_replica, .. }) if BALANCING[usize::from(*is_replica)] == *name);
+                (topic.name() == *name || is_kind) && is_on(place, nodes, shard)
+            }
+            (&Cue::Message { node, is_received, kind, is_reply }, Occurrence::Event(event)) => {
+                let (arrives, actual, reply) = match *event {
+                    EventKind::MessageSent { kind, reply, .. } => (false, kind, reply),
+                    EventKind::MessageDelivered { kind, reply, .. } => (true, kind, reply),
+                    _ => return false,
+                };
+                (event.node(), arrives, reply) == (Some(node), is_received, is_reply)
+                    && actual.to_string() == kind
+            }
+            (&Cue::Answer { node, accepts }, Occurrence::Event(event)) => {
+                answer(event, call) == Some((node, accepts))
+            }
+            _ => false,
+        }
+    }
+
+    /// Takes the facts of the next stop that was reached, and returns its id, its sentence and its call.
+    pub(super) fn tell(
+        &mut self,
+        requests: &Requests,
+        cluster: &Cluster,
+        history: &ClusterHistory,
+    ) -> Option<(String, Sentence, Option<Call>)> {
+        let Reached { stop: at, node, of_step, call } = self.reached.pop_front()?;
+        self.so_far.node = node;
+        self.facts[at] = Some(self.so_far.take(requests.last(), cluster, history));
+        let stops = &self.script().stops;
+        let (stop, known) = (&stops[at], Known { stops: &stops[..=at], facts: &self.facts });
+        let (text, details) = match &stop.words {
+            Words::None => return self.tell(requests, cluster, history),
+            Words::OfStep => return Some((stop.id.clone(), of_step?, call)),
+            Words::Own { text, details } => (text, details),
+        };
+        let topic = if self.tells_everything() { Topic::Lesson } else { Topic::Ending };
+        let mut own = Sentence::new(topic, known.fill(text), known.fill(details));
+        if let Some(Sentence { subject, entries, deviation, .. }) = of_step {
+            own = Sentence { subject, entries, deviation, ..own };
+        }
+        if let Some(subject) = stop.picture {
+            (own.subject, own.entries) = (subject, Vec::new());
+        }
+        // Under load, the figures are true only at this instant.
+        let is_instant = requests.has_load() || !self.tells_everything();
+        own.hold = if is_instant { Hold::After(Duration::ZERO) } else { wording::HOLD };
+        own.deviation = stop.deviation.or(own.deviation);
+        Some((stop.id.clone(), own, call))
     }
 
     pub(super) fn note_command(&mut self, command: &Command, cluster: &Cluster) -> Option<Step> {
@@ -201,38 +249,13 @@ impl Outline {
             _ => return None,
         }))
     }
+}
 
-    pub(super) fn measure(&mut self, history: &ClusterHistory, now: Time) {
-        let (Ending::Throughput(after) | Ending::Latency(_, after)) = self.ending else { return };
-        if self.before.is_none() && now > Time::ZERO + after {
-            self.before = Some(self.figure(history, Time::ZERO + after));
-        }
-    }
-
-    fn figure(&self, history: &ClusterHistory, at: Time) -> u64 {
-        match self.ending {
-            Ending::Latency(client, _) => history.load.latency_of(&[client], at).median_ns,
-            _ => history.load.all(at).0.into(),
-        }
-    }
-
-    /// The last sentence; `None` if the run has not gone as the outline says.
-    pub(super) fn ending(&self, cluster: &Cluster, history: &ClusterHistory) -> Option<Sentence> {
-        if self.stops.iter().any(|stop| !stop.is_optional) {
-            return None;
-        }
-        let now = cluster.runtime.now();
-        let after = self.figure(history, now);
-        Some(match self.ending {
-            Ending::LastStop => return None,
-            Ending::Throughput(_) => wording::throughput(self.before?, after),
-            Ending::Latency(client, _) => wording::latency(client, self.before?, after),
-            Ending::Answer(text, subject) => {
-                let clients = cluster.clients.iter().map(Client::activity);
-                let failed = clients.map(|client| client.failed + client.unknown).sum();
-                let impact = Impact { pause_ns: history.longest_gap(now), failed };
-                Sentence { subject, ..Sentence::new(Topic::Ending, text(&impact), self.details) }
-            }
-        })
-    }
+/// The node that answers an AppendEntries or a RequestVote in this event, and whether it accepts.
+fn answer(event: &EventKind, call: Option<&Call>) -> Option<(NodeId, bool)> {
+    use shardscope_core::traffic::MessageKind::{Append, Vote};
+    let EventKind::MessageSent { kind: Append | Vote, reply: true, .. } = event else {
+        return None;
+    };
+    event.node().zip(call?.is_accepted())
 }

@@ -39,8 +39,9 @@ impl Requests {
         (!self.has_load).then(|| self.answered.iter().chain(&self.pending).copied().collect())
     }
 
+    /// The request that was given last.
     pub(super) fn last(&self) -> Option<Exchange> {
-        self.history()?.pop()
+        self.history()?.into_iter().max_by_key(|it| it.since)
     }
 
     pub(super) fn has_load(&self) -> bool {

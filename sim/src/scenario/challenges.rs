@@ -2,7 +2,6 @@
 //!
 //! This is data only, and it has no solution. `challenge_test` measures the requirements.
 
-use super::builtin_scenarios::in_sites;
 use super::load::{HotKeys, Load};
 use crate::command::Command;
 use crate::narrator::{ChallengeView, Goal};
@@ -128,7 +127,7 @@ pub const CHALLENGES: &[Challenge] = &[
             client_homes: [3, 4, 3, 4, 1, 5].map(NodeId).to_vec(),
             last_key: 60,
             think_ns: 30_000_000,
-            ..in_sites(5)
+            ..in_sites()
         },
         phase: 1,
         requirements: &[
@@ -196,5 +195,22 @@ impl Challenge {
                 (restart.time_ns >= crash.time_ns + UPGRADE_NS).then_some(node.0)
             });
         upgraded.collect()
+    }
+}
+
+/// Five nodes in three sites, which are 20 ms apart. One client near the first site writes. More would also wait for
+/// each other, because a leader sends a follower one message at a time.
+fn in_sites() -> Options {
+    Options {
+        clients: 1,
+        client_homes: vec![NodeId(1)],
+        far_latency_ns: 20_000_000,
+        link_latency_ns: (1_000_000, 1_000_000),
+        node_capacity: 0,
+        write_percent: 100,
+        think_ns: 90_000_000,
+        replace_after_ms: 0,
+        sites: vec![1, 1, 2, 2, 3],
+        ..Options::default()
     }
 }

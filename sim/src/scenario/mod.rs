@@ -1,15 +1,19 @@
-//! Scenarios: the four phases with their load, the lessons, the challenges, the course, and the other built-in scenarios.
+//! Scenarios: the runs of the lessons' files, the four phases with their load, the challenges, and the course.
 
-mod builtin_scenarios;
 mod challenges;
 mod course;
 mod load;
 mod manual_changes;
+mod of_file;
 mod phases;
 
-pub use builtin_scenarios::{LESSONS, Lesson, SCENARIOS, Scenario};
 pub(crate) use challenges::Requirement;
 pub use challenges::{CHALLENGES, Challenge};
 pub use course::CourseUnit;
+pub(crate) use course::lesson_about;
 pub use load::{HotKeys, Load};
+pub use of_file::Scenario;
 pub(crate) use phases::Phases;
+
+/// Ends the name of a lesson in the link to its second run.
+const OFF: &str = "-off";

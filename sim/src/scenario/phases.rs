@@ -7,9 +7,9 @@ use std::collections::BTreeSet;
 use std::fmt;
 use std::time::Duration;
 
-use super::builtin_scenarios::Scenario;
 use super::challenges::{CHALLENGES, Challenge};
 use super::manual_changes::ManualChanges;
+use super::{CourseUnit, Scenario};
 use crate::cluster::Cluster;
 use crate::command::Command;
 use crate::error::CommandError;
@@ -17,7 +17,7 @@ use crate::narrator::{Nodes, PhaseState};
 use crate::observer::{FirstWrite, Meters, Narration, Observer, PhaseProgress};
 use crate::options::Options;
 use crate::phase::{ObservedReplica, PhasePlan, PlacementMismatch};
-use crate::view::{CaptionView, NextPhaseView, PhaseCostView, ScenarioView};
+use crate::view::{CaptionView, NextPhaseView, PhaseCostView};
 use shardscope_core::client::Client;
 use shardscope_core::event::EventKind;
 use shardscope_core::id::{NodeId, ShardId};
@@ -42,8 +42,7 @@ pub(crate) struct Phases {
     manual_start: Option<Meters>,
     /// The last event after which the running phase was checked.
     checked: u64,
-    /// The built-in scenario of this run.
-    pub(crate) scenario: Option<&'static Scenario>,
+    pub(crate) scenario: Option<Scenario>,
 }
 
 /// How long phase 1 waits for its shard to become hot after all keys are written. Six clients need one second. A
@@ -57,13 +56,18 @@ impl Phases {
     /// # Errors
     /// Lists the built-in scenarios if the options name an unknown one.
     pub(crate) fn new(options: &Options) -> Result<Self, String> {
-        let scenario = Scenario::named(&options.scenario);
+        let scenario = Scenario::of(options);
+        // A replay needs no file, and the page's module has only those that it was given.
+        let lacks_file =
+            CourseUnit::of_run(&options.scenario).is_some_and(|it| it.text().is_none());
         if !options.scenario.is_empty()
             && scenario.is_none()
+            && !lacks_file
             && Challenge::named(&options.scenario).is_none()
         {
-            let names: Vec<&str> = Scenario::all()
-                .map(|s| s.name)
+            let names: Vec<&str> = CourseUnit::listed()
+                .map(|it| it.name)
+                .filter(|name| !name.is_empty())
                 .chain(CHALLENGES.iter().map(Challenge::name))
                 .collect();
             let (unknown, names) = (&options.scenario, names.join(", "));
@@ -86,7 +90,7 @@ impl Phases {
     ) -> Narration {
         let (next, waiting_for) = (self.next_view(cluster), self.waiting_for());
         let phase = self.progress.view(next, waiting_for, &observer.history, cluster.runtime.now());
-        Narration { phase, scenario: self.scenario.map(ScenarioView::from), captions }
+        Narration { phase, scenario: self.scenario.as_ref().map(Scenario::view), captions }
     }
 
     /// What the next phase does; `None` if the run's options or shards do not fit the phases.

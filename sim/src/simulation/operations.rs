@@ -204,7 +204,7 @@ mod tests {
     use std::time::Duration;
 
     use super::*;
-    use crate::{Budget, Options, ReadPolicy, SCENARIOS, Script};
+    use crate::{Budget, Options, ReadPolicy, Scenario, Script};
 
     const LIMIT: Duration = Duration::from_secs(60);
     const SECOND_NS: u64 = 1_000_000_000;
@@ -268,10 +268,10 @@ mod tests {
     /// Given a stale read, then the read is marked and names the write that it contradicts.
     #[test]
     fn a_stale_read_names_the_write_that_it_contradicts() {
-        let scenario = SCENARIOS.iter().find(|scenario| scenario.finds.is_some());
+        let scenario = Scenario::named("stale-lease-read");
         let scenario = scenario.expect("one scenario shows a violation");
         for seed in [7, 8, 9] {
-            let mut run = run(&scenario.options(seed), scenario.script);
+            let mut run = run(&scenario.options(seed), scenario.script());
             run.advance(Duration::from_secs(1), Budget::UNBOUNDED);
             let seen = run.operations(10 * SECOND_NS).operations;
             let wrong: Vec<&OperationView> =

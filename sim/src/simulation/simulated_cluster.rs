@@ -13,10 +13,11 @@ use shardscope_engine::history::OutageHistory;
 use super::operations::describe_completion;
 use super::{Simulation, observe};
 use crate::command::Command;
-use crate::error::{CommandError, Error};
+use crate::error::{CommandError, Error, ScriptError};
+use crate::lesson::Lesson;
 use crate::observer::Violation;
 use crate::options::Options;
-use crate::scenario::{Lesson, Scenario};
+use crate::scenario::Scenario;
 use crate::version;
 use crate::view::{OperationsView, OutcomeView, ScenarioView, View};
 
@@ -57,12 +58,16 @@ impl RunOptions for Options {
     }
 
     fn warning(&self) -> Option<String> {
-        let rule = Lesson::rule_off(self)?;
-        Some(format!("In this run, the rule “{}” is switched off.", rule.label))
+        let rule = Scenario::rule_off(Scenario::of(self).as_ref(), self)?;
+        Some(format!("In this run, the rule “{rule}” is switched off."))
     }
 
     fn scenario(&self) -> Option<ScenarioView> {
-        Scenario::named(&self.scenario).map(ScenarioView::from)
+        Scenario::of(self).map(|it| it.view())
+    }
+
+    fn of_lesson(&self, text: &str) -> Option<Result<Self, ScriptError>> {
+        Lesson::is_lesson(text).then(|| Ok(Scenario::parse(text)?.options(self.seed)))
     }
 }
 
@@ -148,7 +153,6 @@ impl SimulatedCluster for Simulation {
     fn end_script(&mut self) {
         let now = self.time();
         self.observer.history.end_script(now);
-        self.narrator.end_script(&self.cluster, &self.observer.history);
     }
 
     fn last_told_event(&self) -> u64 {

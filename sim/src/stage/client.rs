@@ -116,18 +116,6 @@ impl Exchange {
         format!("{number}{} key {}{value}", self.operation.verb(), self.key)
     }
 
-    /// Such as `reads 10, not 20`.
-    pub(crate) fn result(&self) -> String {
-        match (self.answer, self.missed_value) {
-            (Some(Answer::Value(old)), Some(new)) => {
-                format!("reads {}, not {new}", display_value(old))
-            }
-            (Some(Answer::Value(value)), None) => format!("reads {}", display_value(value)),
-            (Some(_), _) => format!("done in {}", span(self.took_ns)),
-            (None, _) => "no answer".into(),
-        }
-    }
-
     fn line(&self, view: &View) -> RequestLine {
         let waited_ns = view.time_ns - self.since.as_nanos();
         let (result, is_bad) = match (self.answer, self.missed_value) {

@@ -81,15 +81,15 @@ impl Source<'_> {
         let subject = entry.as_ref().map(|it| it.log_id.index);
         let anchor = subject.or_else(|| ends.first().copied()).unwrap_or(0);
         let near: Vec<u64> = match subject {
-            _ if self.lesson.is_some() => notable.iter().map(|it| it.log_id.index).collect(),
+            _ if self.past.is_some() => notable.iter().map(|it| it.log_id.index).collect(),
             Some(index) => vec![index.saturating_sub(1), index + 1],
             None => ends.clone(),
         };
-        let newest = ends.first().copied().filter(|_| self.lesson.is_some()).unwrap_or(anchor);
+        let newest = ends.first().copied().filter(|_| self.past.is_some()).unwrap_or(anchor);
         let mut indexes = Vec::new();
         // No lesson is about the snapshot with which a shard starts.
         let is_shown = |index| {
-            self.lesson.is_none()
+            self.past.is_none()
                 || self.replicas(shard).any(|it| self.read(it, index).is_some())
                 || subject == Some(index)
         };
@@ -115,7 +115,7 @@ impl Source<'_> {
         )
     }
 
-    /// In a lesson, the writes, splits and changes of voters in any log, newest first.
+    /// In a past, the writes, splits and changes of voters in any log, newest first.
     fn notable_entries(&self, shard: ShardId) -> Vec<Entry> {
         let voters = usize::from(self.cluster.options.voters);
         let is_notable = |entry: &Entry| match &entry.payload {
@@ -123,7 +123,7 @@ impl Source<'_> {
             EntryPayload::Membership(it) => it.voter_ids().count() != voters,
             EntryPayload::Normal(_) => true,
         };
-        let replicas = self.replicas(shard).filter(|_| self.lesson.is_some());
+        let replicas = self.replicas(shard).filter(|_| self.past.is_some());
         let logs =
             replicas.flat_map(|it| self.tail(it).into_iter().chain(self.lost_entry(it).cloned()));
         let mut all: Vec<Entry> = logs.filter(is_notable).collect();
@@ -179,7 +179,7 @@ impl Source<'_> {
             {
                 ("replaced", state)
             }
-            None if (is_subject || self.lesson.is_some()) && !self.has_flushed(replica, &entry) => {
+            None if (is_subject || self.past.is_some()) && !self.has_flushed(replica, &entry) => {
                 ("in memory", state)
             }
             None if self.is_repeated(replica, &entry) => {
@@ -204,7 +204,7 @@ impl Source<'_> {
     }
 
     fn skipped(&self, replica: &ReplicaView, entry: &Entry) -> Option<&'static str> {
-        let mut all = self.lesson?.skipped.iter();
+        let mut all = self.past?.skipped.iter();
         all.find(|it| (it.0, it.1) == (replica.shard, entry.log_id.index)).map(|it| it.2)
     }
 
@@ -215,13 +215,13 @@ impl Source<'_> {
                 && serial_of(it) == serial_of(entry)
                 && self.skipped(replica, it).is_none()
         };
-        self.lesson.is_some()
+        self.past.is_some()
             && serial_of(entry).is_some()
             && self.tail(replica).iter().any(is_original)
     }
 
     fn lost_entry(&self, replica: &ReplicaView) -> Option<&Entry> {
-        match &self.lesson?.nodes.get(&NodeId(replica.node))?.lost {
+        match &self.past?.nodes.get(&NodeId(replica.node))?.lost {
             Some(Unflushed::Entry(entry)) => Some(entry),
             _ => None,
         }

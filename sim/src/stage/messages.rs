@@ -1,4 +1,4 @@
-//! The words on messages: on those that carry a sentence's subject, on all in a lesson, and on lost ones.
+//! The words on messages: on those that carry a sentence's subject, on all in a past, and on lost ones.
 
 use std::time::Duration;
 
@@ -120,7 +120,7 @@ impl Subject {
 
 impl Source<'_> {
     pub(super) fn labels(&self) -> Vec<(u64, String)> {
-        if self.lesson.is_none() {
+        if self.past.is_none() {
             return self.carriers.iter().map(|it| (it.id, it.content.clone())).collect();
         }
         self.cluster.wire.in_flight(|messages| {

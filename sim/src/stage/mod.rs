@@ -25,7 +25,7 @@ use log::LogRows;
 use messages::Carrier;
 pub(crate) use messages::{LostMessage, lost_messages};
 use paper::Paper;
-pub(crate) use past::LessonPast;
+pub(crate) use past::Past;
 use quorum::Quorum;
 pub(crate) use quorum::voter_sets;
 use remarks::Remark;
@@ -95,8 +95,8 @@ struct Source<'a> {
     /// The entries that are the subject. The logs may no longer have them.
     entries: &'a [Entry],
     carriers: Vec<Carrier>,
-    /// `Some` in a lesson, which shows every entry and message.
-    lesson: Option<&'a LessonPast>,
+    /// `Some` in a past, which shows every entry and message.
+    past: Option<&'a Past>,
 }
 
 impl Subject {
@@ -125,7 +125,7 @@ impl Subject {
         self,
         entries: &[Entry],
         call: Option<&Call>,
-        lesson: Option<&LessonPast>,
+        past: Option<&Past>,
         cluster: &Cluster,
         view: &View,
     ) -> Option<Focus> {
@@ -134,22 +134,21 @@ impl Subject {
         });
         let candidate = newest.filter(|it| it.role == RoleView::Candidate);
         // A lesson's own sentences name no subject, and an election matters more than the last write.
-        let subject = match (self, lesson.and(candidate)) {
+        let subject = match (self, past.and(candidate)) {
             (Self::Load, Some(it)) if view.shards.len() == 1 => {
                 Self::Votes(ShardId(it.shard), NodeId(it.node))
             }
             _ => self,
         };
         let carriers = subject.carriers(entries, cluster);
-        let source = Source { cluster, view, subject, entries, carriers, lesson };
+        let source = Source { cluster, view, subject, entries, carriers, past };
         let shards = match self {
-            _ if lesson.is_some() => Vec::new(),
+            _ if past.is_some() => Vec::new(),
             Self::Load => return None,
             Self::Ranges(left, right) => vec![left.0, right.0],
             _ => self.shard().iter().map(|shard| shard.0).collect(),
         };
-        let open =
-            self.shard().or_else(|| lesson.and(view.shards.first()).map(|it| ShardId(it.id)));
+        let open = self.shard().or_else(|| past.and(view.shards.first()).map(|it| ShardId(it.id)));
         let paper = open.filter(|_| view.shards.len() == 1).and_then(|it| source.paper(it, call));
         let (log, entry) = open.map(|shard| source.log(shard, paper.is_some())).unzip();
         Some(Focus {

@@ -78,7 +78,7 @@ type Fields = Vec<(&'static str, String)>;
 impl Source<'_> {
     /// `told` is the call that the sentence is about.
     pub(super) fn paper(&self, shard: ShardId, told: Option<&Call>) -> Option<Paper> {
-        let calls = &self.lesson?.calls;
+        let calls = &self.past?.calls;
         let leaders = self.replicas(shard).filter(|it| it.role == RoleView::Leader);
         let leader = leaders.max_by_key(|it| it.term);
         let state = |replica: &ReplicaView| {

@@ -20,7 +20,7 @@ use shardscope_core::traffic::{Endpoint, MessageKind};
 const SKIPPED_MAX: usize = 16;
 
 #[derive(Default)]
-pub(crate) struct LessonPast {
+pub(crate) struct Past {
     /// The entries that were applied without an effect: shard, index, and a word for that.
     pub(super) skipped: Vec<(u64, u64, &'static str)>,
     pub(super) nodes: LiteMap<NodeId, NodePast>,
@@ -60,7 +60,7 @@ impl Unflushed {
     }
 }
 
-impl LessonPast {
+impl Past {
     /// Whether a voter has sent its vote. One that learns of the campaign from others stores that vote, but never does.
     pub(crate) fn has_granted(&self, voter: NodeId, candidate: NodeId, term: u64) -> bool {
         voter == candidate || self.answer(voter, candidate, term) == Some(Ok(()))

@@ -44,7 +44,7 @@ impl Source<'_> {
         let leaders = || self.replicas(shard).filter(|it| it.role == RoleView::Leader);
         let is_of_old_term = entry.is_some_and(|entry| {
             let (index, term) = (entry.log_id.index, entry.log_id.leader_id.term);
-            let committed = self.lesson.and_then(|past| past.committed.get(&shard));
+            let committed = self.past.and_then(|past| past.committed.get(&shard));
             self.replicas(shard).map(|it| &it.committed).chain(committed).all(|it| *it < index)
                 && self.replicas(shard).any(|it| it.term > term)
                 // An isolated candidate has a higher term, but the leader can still commit.
@@ -108,7 +108,7 @@ impl Source<'_> {
             (vote.leader_id.term, vote.leader_id.voted_for)
                 == (candidate.term, ReplicaId(candidate.id))
                 && self
-                    .lesson
+                    .past
                     .is_none_or(|past| past.has_granted(NodeId(voter.node), node, candidate.term))
         })
     }
@@ -119,7 +119,7 @@ impl Source<'_> {
         let knows = |it: &ReplicaView| {
             it.role == RoleView::Leader && !travels || it.votes_heard.contains(&voter.node)
         };
-        let has_granted = |it: &ReplicaView| match self.lesson {
+        let has_granted = |it: &ReplicaView| match self.past {
             Some(past) => past.has_granted(NodeId(voter.node), node, it.term),
             None => self.has_voted_for(node, voter),
         };

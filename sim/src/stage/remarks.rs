@@ -62,7 +62,7 @@ impl Source<'_> {
         let asker = self.replicas(shard).find(|it| it.node == candidate.0)?;
         let has_answered = asker.votes_heard.contains(&voter.0)
             || self.carriers.iter().any(|it| it.is_reply_of(voter));
-        let why = match self.lesson {
+        let why = match self.past {
             Some(past) => past.refusal(voter, candidate, asker.term),
             None => {
                 NoVote::of(voter, candidate, shard, self.cluster, None).filter(|_| has_answered)
@@ -89,7 +89,7 @@ impl Source<'_> {
                 (offset_ns.unsigned_abs() > self.cluster.options.clock_offset_ns)
                     .then(|| [format!("clock {size} {way}"), format!("{size} off")])
             }
-            Subject::Key(key) if self.lesson.is_none() && holds(replica, key) => {
+            Subject::Key(key) if self.past.is_none() && holds(replica, key) => {
                 let (_, state) =
                     node.shard_states().into_iter().find(|(id, _)| id.0 == replica.id)?;
                 let value = display_value(state.data.get(&key).map(|stored| stored.value));
@@ -102,7 +102,7 @@ impl Source<'_> {
     /// What the missing rule of a lesson has broken.
     fn harm(&self, replica: &ReplicaView) -> Option<[String; 2]> {
         let node = &self.cluster.nodes[usize::from(replica.node) - 1];
-        match &self.lesson?.nodes.get(&node.id())?.lost {
+        match &self.past?.nodes.get(&node.id())?.lost {
             Some(Unflushed::Replica(shard)) => {
                 Some([format!("{shard} was never saved"), format!("{shard} lost")])
             }
@@ -123,7 +123,7 @@ impl Source<'_> {
     }
 
     fn of_lesson(&self, replica: &ReplicaView) -> Option<[String; 2]> {
-        let past = self.lesson?.nodes.get(&NodeId(replica.node))?;
+        let past = self.past?.nodes.get(&NodeId(replica.node))?;
         let disk = self.cluster.nodes[usize::from(replica.node) - 1].disk();
         let row = ReplicaId(replica.id).row(Part::Snapshot);
         Some(match past.deposed_by.filter(|term| *term == replica.term) {

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use super::LessonPast;
+use super::Past;
 use super::entries::log_of;
 use crate::cluster::Cluster;
 use shardscope_core::event::Role;
@@ -48,7 +48,7 @@ impl NoVote {
         candidate: NodeId,
         shard: ShardId,
         cluster: &Cluster,
-        past: Option<&LessonPast>,
+        past: Option<&Past>,
     ) -> Option<Self> {
         let (own, asker) =
             (cluster.running_replica(voter, shard)?, cluster.running_replica(candidate, shard)?);

@@ -325,7 +325,6 @@ impl Claim<'_> {
             "not-resent" => self.was_commanded(|it| matches!(it, Command::DropMessage { .. })),
             "stuck" => !view.placement_note.is_empty(),
             "script-waits" => u64::from(view.phase.running) == numbers[0],
-            "ending" => self.of_ending()?,
             _ => return None,
         })
     }
@@ -369,13 +368,14 @@ impl Claim<'_> {
                 let is_repair = |it: &EventKind| matches!(it, EventKind::RouteRepaired { client, .. } if client.0 == numbers[0]);
                 self.events_now().any(is_repair) && shown.is_none_or(|it| !it.last_error.is_empty())
             }
-            "benefit" if text.starts_with("Throughput") => {
+            "ending" if text.starts_with("Throughput") => {
                 numbers[1] == view.shards.iter().map(|it| u64::from(it.ops_per_second)).sum::<u64>()
             }
-            "benefit" => {
+            "ending" if text.starts_with("The median latency") => {
                 let client = view.clients.iter().find(|it| it.id == numbers[0])?;
                 text.ends_with(&format!("to {}.", span(client.latency_ns)))
             }
+            "ending" => self.of_ending()?,
             _ => return None,
         })
     }

@@ -18,8 +18,8 @@ use xtask::{browsers, process, step};
 use crate::{head_start, single_file, versions};
 use shardscope_single_file::SCRIPT;
 
-/// Largest size of the wasm module, gzipped. The course may add up to 150 kB to 1,300 kB, and has taken 20.
-const WASM_BYTES_MAX: usize = 1_320_000;
+/// Largest size of the wasm module, gzipped: 1,300 kB for the cluster, and 150 kB for the course.
+const WASM_BYTES_MAX: usize = 1_450_000;
 
 /// Largest size of all other files that the page loads when it opens, each minified and gzipped. A slow link loads
 /// this much within a second.
@@ -248,12 +248,12 @@ impl Sizes {
         for file in files_below(folder)? {
             let bytes = gzipped(&fs::read(&file)?)?.len();
             let is_later = later.iter().any(|script| file == folder.join(script));
-            if file.extension().is_some_and(|extension| extension == "wasm") {
-                sizes.wasm += bytes;
-            } else if is_later {
-                sizes.later += bytes;
-            } else {
-                sizes.opening += bytes;
+            match file.extension().and_then(|end| end.to_str()) {
+                // The page loads only the lesson that it shows.
+                Some("md") => {}
+                Some("wasm") => sizes.wasm += bytes,
+                _ if is_later || file.ends_with(head_start::LATER_STYLE) => sizes.later += bytes,
+                _ => sizes.opening += bytes,
             }
         }
         Ok(sizes)

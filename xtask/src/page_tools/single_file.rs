@@ -2,6 +2,7 @@
 //!
 //! Its content policy allows only these.
 
+use std::collections::BTreeMap;
 use std::fs;
 use std::path::Path;
 
@@ -12,7 +13,8 @@ use duct::cmd;
 use sha2::{Digest, Sha256};
 use shardscope_single_file::{SingleFile, pack, style_sheets};
 use xtask::browsers;
-use xtask::project::Project;
+use xtask::files::files_below;
+use xtask::project::{COURSE, Project};
 
 /// The worker of a single file. It contains the bindings, because it cannot import anything.
 const WORKER: &str = "import * as bindings from './pkg/shardscope_web.js';
@@ -30,7 +32,8 @@ pub(crate) fn write(project: &Project, wasm: &Path, out: &Path) -> Result<()> {
     let imports: String =
         style_sheets(&index).map(|name| format!("@import \"./{name}\";\n")).collect();
     let script = bundled(project, "main.js", None, "--format=esm")?;
-    let worker = bundled(project, "worker", Some(WORKER), "--format=iife")?;
+    let worker = format!("globalThis.shardscopeCourse = {};\n{WORKER}", course(project)?);
+    let worker = bundled(project, "worker", Some(&worker), "--format=iife")?;
     let style = bundled(project, "style", Some(&imports), "--loader=css")?;
     let engine = fs::read(wasm).with_context(|| format!("cannot read {}", wasm.display()))?;
     let file = SingleFile {
@@ -47,6 +50,16 @@ pub(crate) fn write(project: &Project, wasm: &Path, out: &Path) -> Result<()> {
         ),
     };
     fs::write(out, file.write(&index)?).with_context(|| format!("cannot write {}", out.display()))
+}
+
+/// The text of each lesson by its path, as JSON.
+fn course(project: &Project) -> Result<String> {
+    let (folder, mut texts) = (project.root.join(COURSE), BTreeMap::new());
+    for file in files_below(&folder)? {
+        let path = file.strip_prefix(&folder)?.to_string_lossy().replace('\\', "/");
+        texts.insert(path, fs::read_to_string(&file)?);
+    }
+    Ok(serde_json::to_string(&texts)?)
 }
 
 /// A content policy that allows only this script and this style, by their hashes.

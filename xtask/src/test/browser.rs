@@ -12,11 +12,11 @@ use super::Context;
 use super::native::PROFILE;
 use super::tally::{Runner, Tally};
 use super::unit_tests::WRAPPER_VARIABLE;
-use crate::cluster;
 use crate::page::{self, Build};
 use crate::serve;
 use crate::setup::rust::{self, WASM};
 use crate::setup::{browsers, cargo_tools, npm};
+use crate::{cluster, dist};
 
 /// Playwright's arguments for the one test that runs all phases.
 const FOUR_PHASES: [&str; 3] =
@@ -110,11 +110,9 @@ pub(super) fn page(&Context { project, selection }: &Context<'_>) -> Result<Tall
     playwright(project, &browsers::chromium(project)?, &[], &variables)
 }
 
-/// Publishing fails if the page is over its budget.
+/// Publishing fails if the page is over its budget, or if a lesson gives no handout.
 pub(super) fn size(&Context { project, .. }: &Context<'_>) -> Result<Tally> {
-    npm::set_up(project)?;
-    page::build(project, Build::Published)?;
-    page::publish(project, &project.target.join("published-page"))?;
+    dist::run(project, &project.target.join("published-page"))?;
     Ok(Tally { passed: 1, failed: 0, completed: true })
 }
 

@@ -1,6 +1,7 @@
 //! `shardscope run FILE` and `cargo xtask replay FILE`: repeats a recording, prints its events, and compares the digest
 //! at each checkpoint. A script runs once, and is printed in the same way.
 
+mod lesson;
 mod named_operations;
 mod printer;
 mod report;
@@ -181,6 +182,7 @@ fn read_text(path: &Path) -> Result<String, String> {
 /// The content of a file.
 enum Input {
     Recording(Box<Recording>),
+    Lesson(String),
     /// A script, and its simulation at the start.
     Script(ScriptFile, Box<Simulation>),
 }
@@ -192,6 +194,9 @@ fn read(path: &Path, seed: Option<u64>) -> Result<Input, String> {
         return Ok(Input::Recording(
             Recording::from_text(&text).map_err(|e| e.to_string())?.into(),
         ));
+    }
+    if shardscope_sim::Lesson::is_lesson(&text) {
+        return Ok(Input::Lesson(text));
     }
     let file = ScriptFile::parse(&text).map_err(|e| e.to_string())?;
     if file.script.steps.is_empty() {
@@ -206,6 +211,7 @@ fn read(path: &Path, seed: Option<u64>) -> Result<Input, String> {
 fn summary_of(path: &Path) -> Result<RunSummary, String> {
     match read(path, None)? {
         Input::Recording(recording) => summary(&recording),
+        Input::Lesson(_) => Err("a lesson cannot be compared with a run".into()),
         Input::Script(file, mut simulation) => {
             file.script.run(&mut *simulation, WAIT_MAX).map_err(|e| e.to_string())?;
             Ok(simulation.summary())
@@ -283,6 +289,21 @@ fn run(args: &ReplayArgs) -> Result<bool, String> {
         !is_compared || args.has_study() || args.keep.is_some() || args.compare.is_some()
     };
     let (recording, script) = match read(&args.file, args.seed)? {
+        Input::Lesson(_)
+            if args.has_study()
+                || args.json
+                || outputs[0]
+                    .1
+                    .or(args.compare.as_deref())
+                    .or(args.beside.as_deref())
+                    .is_some() =>
+        {
+            return Err("a lesson takes no option but --seed".into());
+        }
+        Input::Lesson(text) => {
+            return lesson::print(&text, args.seed.unwrap_or(Options::default().seed))
+                .map(|()| true);
+        }
         Input::Recording(recording) => (*recording, None),
         Input::Script(file, mut simulation) => {
             let printer = shows_run(args.beside.is_some())

@@ -168,7 +168,7 @@ impl SimulatedCluster for Run {
                     group.runtime().reseed(*salt);
                     Ok(())
                 }
-                Command::Title { .. } | Command::Say { .. } => command.check_text(),
+                Command::Title { .. } | Command::Say { .. } | Command::Mark => command.check_text(),
                 _ => group.carry_out_command(command),
             })?;
             group.settle();

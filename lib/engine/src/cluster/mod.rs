@@ -69,7 +69,12 @@ pub trait RunOptions:
     /// The number of nodes.
     fn nodes(&self) -> u16;
 
-    /// The built-in scenario whose script the run follows.
+    /// The options of the first run of a lesson's file, with this seed; `None` if the text is a plain script.
+    fn of_lesson(&self, _text: &str) -> Option<Result<Self, crate::error::ScriptError>> {
+        None
+    }
+
+    /// The scenario whose script the run follows.
     fn scenario(&self) -> Option<ScenarioView> {
         None
     }

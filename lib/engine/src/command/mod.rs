@@ -296,6 +296,8 @@ pub enum Command {
         /// At most [`CAPTION_MAX`](Self::CAPTION_MAX) characters; `**…**` marks important words.
         text: String,
     },
+    /// Mark the moment of a lesson's stop. This changes nothing in the cluster.
+    Mark,
     /// Merge two adjacent shards. The one with the smaller keys remains, on its nodes.
     Merge {
         /// One of the shards.
@@ -446,6 +448,7 @@ commands! {
         "say": Say { text } =>
             "say \"**n1** is down\"",
             "shows a caption with at most 120 characters; text between double asterisks is bold";
+        "mark": Mark {} => "mark", "changes nothing; a lesson has one at the end of a stop";
     }
 }
 
@@ -607,9 +610,9 @@ impl Command {
         all.filter(|(_, line)| [NETWORK, MESSAGES].contains(&line.topic)).map(|(name, _)| *name)
     }
 
-    /// Whether the command is only a title or a caption, and changes nothing in the cluster.
+    /// Whether the command is only a title, a caption or a mark, and changes nothing in the cluster.
     pub fn is_narration(&self) -> bool {
-        matches!(self, Self::Title { .. } | Self::Say { .. })
+        matches!(self, Self::Title { .. } | Self::Say { .. } | Self::Mark)
     }
 
     /// Checks the length of a title or a caption.

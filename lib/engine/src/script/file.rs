@@ -29,8 +29,8 @@ const GIVEN: &str = "given";
 const NODE_LISTS: [&str; 2] = ["client_homes", "far_nodes"];
 /// For other options without a default, an error suggests the first of these values that fits.
 const EXAMPLES: [&str; 4] = ["1, 1, 2, 2, 3", "0", "on", "[[1, 100], [101, 200]]"];
-/// The built-in scenario is not written, because its captions would not fit another script.
-const NOT_WRITTEN: &str = "scenario";
+/// A scenario and its file are not written, because their captions would not fit another script.
+const NOT_WRITTEN: [&str; 2] = ["scenario", "lesson"];
 
 /// A script with the options that it depends on.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -161,6 +161,23 @@ impl<O: RunOptions> ScriptFile<O> {
         Ok(format_options(options, is_new) + text)
     }
 
+    /// The title and the first caption of a script, or the title and the first paragraph of a lesson. Each may be empty.
+    ///
+    /// # Errors
+    /// See [`parse`](Self::parse).
+    #[doc(hidden)]
+    pub fn title_and_caption(text: &str) -> Result<(String, String), ScriptError> {
+        if let Some(lesson) = O::default().of_lesson(text).transpose()?.and_then(|it| it.scenario())
+        {
+            return Ok((lesson.title, lesson.about));
+        }
+        let script = Self::parse(text)?.script;
+        Ok((
+            script.title().unwrap_or_default().into(),
+            script.first_caption().unwrap_or_default().into(),
+        ))
+    }
+
     /// The text of a script that repeats a run: its options, and its commands at the same times.
     #[must_use]
     pub fn format_recording(recording: &Recording<O>) -> String {
@@ -189,7 +206,7 @@ fn differences<O: RunOptions>(options: &O) -> Vec<(String, String)> {
     let difference = |name: String| {
         let value = fields.get(&name).filter(|value| defaults.get(&name) != Some(*value))?;
         let value = format_value(&name, value);
-        (name != NOT_WRITTEN).then_some((name, value))
+        (!NOT_WRITTEN.contains(&name.as_str())).then_some((name, value))
     };
     names::<O>().into_iter().filter_map(difference).collect()
 }
@@ -288,7 +305,7 @@ fn parse_option<O: RunOptions>(
     if name.is_empty() {
         return Err("the option is missing, for example: option clients = 1".into());
     }
-    if name == NOT_WRITTEN {
+    if NOT_WRITTEN.contains(&name.as_str()) {
         return Err("a script is a scenario of its own: remove this line".into());
     }
     check_option_name::<O>(&name)?;

@@ -30,8 +30,12 @@ pub struct ReaderState {
     pub selection: Option<String>,
     /// The id of the headline, if that is not the newest sentence.
     pub sentence: Option<String>,
-    /// The index of the reader's answer to the question of a lesson.
+    /// A digit for each question of a lesson so far: the number of the reader's answer, or 0 if it was skipped.
+    pub answers: Option<String>,
+    /// Earlier links and files have only the index of the answer to their run's question.
     pub guess: Option<u64>,
+    /// The current section of a lesson, if it has no stop.
+    pub section: Option<u64>,
     /// The key at which the reader has left the handle of the cut.
     pub cut_key: Option<u64>,
     /// Since when the cluster has only been serving while the page waits for a click.

@@ -1,11 +1,11 @@
 //! The sentences of splits, moves, merges and drains.
 
 use super::{Call, Sentence, clients};
-use crate::narrator::Deviation;
+use crate::deviation::Deviation;
 use crate::narrator::nodes::Nodes;
 use crate::narrator::step::{Cut, DrainStep, MergeProgress, MoveStep, SplitStep};
-use crate::narrator::topic::Topic;
 use crate::stage::{Subject, Which};
+use crate::topic::Topic;
 use shardscope_core::event::{EntryKind, MergeStep};
 use shardscope_core::id::{NodeId, ShardId};
 use shardscope_core::key::{Key, KeyRange};

@@ -3,16 +3,13 @@
 use super::Sentence;
 use crate::checker::display_value;
 use crate::narrator::step::{RequestStep, Reroute};
-use crate::narrator::topic::Topic;
 use crate::stage::{Exchange, Subject};
+use crate::topic::Topic;
 use shardscope_core::client::Client;
 use shardscope_core::event::OperationOutcome;
 use shardscope_core::id::ClientId;
 use shardscope_core::operation::{Answer, Change, Operation, WriteAnswer};
 use shardscope_runtime::time_text::span;
-
-const FIGURES: &str =
-    "Each figure covers one second of this run: one before the change, and the last one.";
 
 pub(super) fn request(newest: &Exchange, step: RequestStep) -> Sentence {
     let client = newest.client.0;
@@ -66,18 +63,6 @@ pub(super) fn load(is_on: bool) -> Sentence {
         format!("The clients **{}** sending requests.", if is_on { "start" } else { "stop" }),
         "Each client waits for its answer before it sends the next request.",
     )
-}
-
-pub(in crate::narrator) fn throughput(before: u64, after: u64) -> Sentence {
-    let text = format!("Throughput went from **{before}** to **{after}** requests/s.");
-    Sentence::new(Topic::Benefit, text, FIGURES)
-}
-
-pub(in crate::narrator) fn latency(client: ClientId, before_ns: u64, after_ns: u64) -> Sentence {
-    let (client, before, after) = (client.0, span(before_ns), span(after_ns));
-    let text =
-        format!("The median latency of client {client} went from **{before}** to **{after}**.");
-    Sentence::new(Topic::Benefit, text, FIGURES)
 }
 
 /// What a client is asked to do: `read key 7`.

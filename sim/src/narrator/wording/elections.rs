@@ -1,10 +1,10 @@
 //! The sentences of an election, and of what it does to the old leader and to the logs.
 
 use super::Sentence;
-use crate::narrator::Deviation;
+use crate::deviation::Deviation;
 use crate::narrator::step::{ElectionStep, TakeoverStep};
-use crate::narrator::topic::Topic;
 use crate::stage::{Mismatch, NoVote, Subject, Which};
+use crate::topic::Topic;
 use shardscope_core::id::{NodeId, ShardId};
 use shardscope_core::raft::types::Entry;
 

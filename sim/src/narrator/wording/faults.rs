@@ -1,12 +1,12 @@
 //! The sentences of faults and setbacks, and the background of scenarios.
 
 use super::{Sentence, clients};
-use crate::narrator::Deviation;
+use crate::deviation::Deviation;
 use crate::narrator::nodes::Nodes;
 use crate::narrator::step::{Background, DropStep, Flight, Setback};
-use crate::narrator::topic::Topic;
 use crate::phase::PhasePlan;
 use crate::stage::{Subject, Which};
+use crate::topic::Topic;
 use shardscope_core::event::{EntryKind, PlacementStep, Refusal};
 use shardscope_core::id::{NodeId, ShardId};
 use shardscope_core::placement::{NodeState, RequestResult};

@@ -4,24 +4,24 @@ mod changes;
 mod clients;
 mod elections;
 mod faults;
-mod lessons;
 mod phases;
 mod serving;
 
 use std::time::Duration;
 
-use super::Deviation;
 use super::nodes::Nodes;
 use super::step::Step;
-use super::topic::Topic;
+use crate::deviation::Deviation;
 use crate::stage::Subject;
+use crate::topic::Topic;
 use crate::view::CaptionView;
-pub(super) use clients::{latency, throughput};
-pub(super) use lessons::{HOLD, own, verdict};
 pub(super) use phases::{FIGURES, of_phase, script_waits};
 use shardscope_core::id::{NodeId, ShardId};
 use shardscope_core::raft::types::Entry;
 use shardscope_core::runtime::Time;
+
+/// In a lesson, a message is about halfway after this time, and no flush has ended yet.
+pub(super) const HOLD: Hold = Hold::After(Duration::from_millis(1));
 
 /// A call of OpenRaft as the code has it, and its item in OpenRaft's documentation.
 type Call = (&'static str, &'static str);

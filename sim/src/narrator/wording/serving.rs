@@ -2,8 +2,8 @@
 
 use super::Sentence;
 use crate::narrator::step::WriteStep;
-use crate::narrator::topic::Topic;
 use crate::stage::{Subject, Which};
+use crate::topic::Topic;
 use shardscope_core::id::{NodeId, ShardId};
 use shardscope_core::raft::types::Entry;
 

@@ -1,0 +1,168 @@
+//! A lesson as its Markdown file describes it: prose, commands, stops, questions, and a switch to a second run. The
+//! built-in scenarios have the same format, which `docs/writing-lessons.md` describes.
+//!
+//! Nothing here runs a lesson. The narrator's `outline` follows its stops, and `article` plays it.
+
+mod claim;
+mod cue;
+mod facts;
+mod file;
+mod prose;
+mod reader;
+
+use crate::command::Command;
+use crate::deviation::Deviation;
+
+use crate::error::ScriptError;
+use crate::options::Options;
+use crate::script::ScriptFile;
+use crate::stage::Subject;
+pub(crate) use claim::holds;
+pub(crate) use cue::{BALANCING, Cue};
+pub(crate) use facts::{Facts, Known};
+pub use prose::Prose;
+
+/// The content of a lesson's file.
+#[derive(Debug, Default)]
+pub struct Lesson {
+    pub(crate) title: String,
+    /// The first paragraph, as plain text.
+    pub(crate) about: String,
+    /// What it covers of the Raft paper.
+    pub(crate) paper: String,
+    pub(crate) style: Style,
+    /// The parts of the stage that it has not introduced.
+    pub(crate) hidden: Vec<String>,
+    /// The ids and names of the properties that it shows.
+    pub(crate) properties: String,
+    /// The id of the property that it violates; empty if all hold.
+    pub(crate) violates: String,
+    /// Whether it starts from the options of the four phases.
+    is_large: bool,
+    /// The first run, and the one after the switch.
+    pub(crate) runs: Vec<LessonRun>,
+    pub(crate) switch: Option<Switch>,
+    pub(crate) sections: Vec<Section>,
+}
+
+/// How the page presents a file.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) enum Style {
+    /// As a text beside the stage, which waits for its reader.
+    #[default]
+    Article,
+    /// One sentence at a time, as the four phases.
+    Story,
+    /// Its commands only prepare the cluster for the reader's own.
+    Classroom,
+}
+
+#[derive(Debug, Default)]
+pub(crate) struct LessonRun {
+    /// Its option lines. Those of the second run add to those of the first.
+    options: ScriptFile<Options>,
+    /// Its commands, on the same lines as in the file.
+    pub(crate) script: String,
+    pub(crate) commands: Vec<Command>,
+    pub(crate) stops: Vec<Stop>,
+}
+
+#[derive(Debug)]
+pub(crate) struct Switch {
+    pub(crate) label: String,
+    /// Whether it takes a rule out. Otherwise it compares two choices.
+    pub(crate) is_rule: bool,
+}
+
+/// A moment of a run.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Stop {
+    pub(crate) id: String,
+    pub(crate) line: u32,
+    /// The number of commands that come before it.
+    pub(crate) after: usize,
+    /// What it waits for, in this order.
+    pub(crate) cues: Vec<Cue>,
+    /// Whether later stops do not wait for it, because their order depends on the seed.
+    pub(crate) is_optional: bool,
+    pub(crate) words: Words,
+    /// What the stage shows instead of the cue's own subject. `Some(None)` keeps that of the stop before.
+    pub(crate) picture: Option<Option<Subject>>,
+    pub(crate) deviation: Option<Deviation>,
+}
+
+#[derive(Clone, Debug, Default)]
+pub(crate) enum Words {
+    /// The stop only takes figures.
+    #[default]
+    None,
+    /// The narrator's sentence for the step.
+    OfStep,
+    /// The heading and the paragraphs of a section, with names in braces for its figures.
+    Own { text: String, details: String },
+}
+
+/// A heading with its paragraphs. A question ends a section, so the text after it is one without a heading.
+#[derive(Debug, Default)]
+pub(crate) struct Section {
+    pub(crate) run: usize,
+    /// The index of the last stop of that run up to here. Its figures are those of the section.
+    pub(crate) stop: Option<usize>,
+    /// Whether that stop is its own.
+    pub(crate) is_stop: bool,
+    pub(crate) heading: Vec<Prose>,
+    pub(crate) body: Vec<Prose>,
+    pub(crate) question: Option<Question>,
+}
+
+#[derive(Debug, Default)]
+pub(crate) struct Question {
+    pub(crate) line: u32,
+    pub(crate) text: String,
+    /// The id of the stop at which the run decides.
+    pub(crate) decided_at: String,
+    pub(crate) answers: Vec<Answer>,
+}
+
+#[derive(Debug, Default)]
+pub(crate) struct Answer {
+    line: u32,
+    pub(crate) text: String,
+    /// What must hold if it is right.
+    pub(crate) claim: String,
+    pub(crate) reason: String,
+}
+
+impl Lesson {
+    /// Whether a text is a lesson. No script has a fenced block.
+    #[must_use]
+    pub fn is_lesson(text: &str) -> bool {
+        text.split(['\n', '\r']).any(|line| line.trim_start().starts_with("```"))
+    }
+
+    /// The options of one of its runs.
+    pub(crate) fn options(&self, run: usize, seed: u64) -> Result<Options, ScriptError> {
+        let base = if self.is_large { Options::seeded(seed) } else { small_cluster(seed) };
+        self.runs[..=run].iter().try_fold(base, |options, run| run.options.options_from(&options))
+    }
+
+    /// Whether these options have the lesson's rule switched off.
+    pub(crate) fn lacks_rule(&self, options: &Options) -> bool {
+        self.switch.as_ref().is_some_and(|it| it.is_rule)
+            && self.runs[1].options.check_run(options).is_ok()
+    }
+}
+
+/// Links and flushes take about equally long, so that each can be seen, and a script can aim between them on any seed.
+fn small_cluster(seed: u64) -> Options {
+    Options {
+        nodes: 3,
+        clients: 1,
+        last_key: 4,
+        node_capacity: 0,
+        link_latency_ns: (2_000_000, 2_400_000),
+        link_jitter_ns: 100_000,
+        flush_latency_ns: 2_000_000,
+        ..Options::seeded(seed)
+    }
+}

@@ -1,0 +1,127 @@
+// Moves through a lesson: to a section, to the other run, and past a question.
+
+import { byId } from '../dom.js';
+import { foldOf, isAsking, placeOf, showsText, stepOf } from '../view/lesson.js';
+
+/** @import { Session } from '../session.js' */
+/** @import { Store } from '../state.js' */
+/** @import { State } from '../types.d.ts' */
+
+/** The answer to a question that the reader has passed without one. */
+const SKIPPED = -1;
+
+export class LessonSteps {
+  /**
+   * @param {Store} store
+   * @param {Session} session
+   */
+  constructor(store, session) {
+    this.store = store;
+    this.session = session;
+    /** The last section at which the run followed the lesson; -1 if there was none. */
+    this.left = -1;
+    // The page's own shortcuts come later, and skip a key that was handled.
+    addEventListener('keydown', (event) => this.#press(event), { capture: true });
+  }
+
+  /** @param {State} state */
+  update(state) {
+    const place = placeOf(state);
+    if (place >= 0 || !state.article || state.commandCount === 0) this.left = place;
+    if (foldOf(state) >= 0 && foldOf(state) < place) this.#skipUpTo(place);
+  }
+
+  /** @param {number} place */
+  #skipUpTo(place) {
+    const { article, answers } = this.store.state;
+    const passed = article?.sections.slice(0, place).map((_, i) => [i, SKIPPED]) ?? [];
+    this.store.set({ answers: { ...Object.fromEntries(passed), ...answers } });
+  }
+
+  /** @param {1 | -1} by */
+  move(by) {
+    const { state } = this.store;
+    // A click that hurries the run on must not skip a question that has only just appeared.
+    if (by > 0 && state.playing && isAsking(state)) return this.show(placeOf(state), false);
+    const step = stepOf(state, by);
+    return step < 0 ? undefined : this.show(step, by > 0);
+  }
+
+  /** Returns to the lesson after commands of the reader's own. */
+  resume() {
+    const { article, commentary } = this.store.state;
+    const first = article?.sections.findIndex(
+      (it) => it.stop && it.run === commentary?.lesson?.run,
+    );
+    return this.show(this.left < 0 ? (first ?? 0) : this.left, false);
+  }
+
+  /**
+   * Makes a section the current one.
+   * @param {number} index
+   * @param {boolean} plays whether the run plays there from the stop before, or jumps
+   */
+  async show(index, plays) {
+    const { store, session } = this;
+    const { article, commentary, saved, reducedMotion, still } = store.state;
+    const stops = article?.sections.flatMap(({ run, stop }, i) =>
+      stop ? { i, run, atNs: stop.atNs } : [],
+    );
+    const target = stops?.findLast(({ i }) => i <= index) ?? stops?.[0];
+    if (!target) return;
+    const before = stops?.findLast(({ i, run }) => i < target.i && run === target.run);
+    const glides = plays && target.i === index && !(reducedMotion || still);
+    const fromNs = (glides ? before : undefined)?.atNs ?? target.atNs;
+    if (target.run !== commentary?.lesson?.run || !saved?.isUnchanged)
+      await session.startLessonRun(target.run, fromNs);
+    else await session.seek(fromNs, true);
+    store.set({ section: index });
+    this.#skipUpTo(index);
+    if (fromNs < target.atNs) await session.playTo(target.atNs);
+  }
+
+  /** Shows the same moment of the other run. That of a choice has other commands, so it starts at its first stop. */
+  async flip() {
+    const { store, session } = this;
+    await session.lastAction;
+    const { article, commentary, view } = store.state;
+    if (!article || !commentary?.lesson || !view) return;
+    const { run, isFollowed } = commentary.lesson;
+    const id = article.sections.slice(0, placeOf(store.state) + 1).findLast((it) => it.stop)
+      ?.stop?.id;
+    const stops = article.sections.flatMap((it) => (it.run !== run && it.stop) || []);
+    const same = stops.find((it) => it.id === id) ?? stops.find((it) => it.atNs >= view.timeNs);
+    const stop = article.rule ? (same ?? stops.at(-1)) : stops[0];
+    await session.startLessonRun(1 - run, stop?.atNs ?? 0);
+    if (!isFollowed) store.set({ notice: 'This is the lesson without your changes' });
+  }
+
+  /**
+   * @param {number} index of the question's section
+   * @param {number} answer
+   */
+  answer(index, answer) {
+    const { state } = this.store;
+    // The buttons are about to be disabled, and the keyboard must not lose its place.
+    if (document.activeElement?.closest('.ask')) byId('next').focus();
+    this.store.set({ answers: { ...state.answers, [index]: answer } });
+    // Beside the text, the reader first gets the reason.
+    return showsText(state) ? undefined : this.move(1);
+  }
+
+  /** @param {KeyboardEvent} event */
+  #press(event) {
+    const { state } = this.store;
+    const { key, target, ctrlKey, metaKey, altKey } = event;
+    const isElsewhere =
+      (target instanceof Element && target.closest('input, textarea, select, svg, #dock')) ||
+      document.querySelector('dialog:modal, :popover-open');
+    const takesDigits = /** @type {HTMLInputElement} */ (byId('keys-on')).checked;
+    if (!isAsking(state) || isElsewhere || !takesDigits || ctrlKey || metaKey || altKey) return;
+    const [fold, answer] = [foldOf(state), Number(key) - 1];
+    if (!state.article?.sections[fold]?.question?.answers[answer]) return;
+    this.answer(fold, answer);
+    event.preventDefault();
+    event.stopPropagation();
+  }
+}

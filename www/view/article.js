@@ -1,0 +1,125 @@
+// The text of a lesson beside the stage, with its questions. Where there is no room for the text, the question stands
+// below the headline.
+
+import { buttonById, byId } from '../dom.js';
+import { guard, html, nothing, render } from '../vendor/lit-html.js';
+import { drawDeviation } from './deviations.js';
+import { askedOf, foldOf, isAsking, placeOf, showsText } from './lesson.js';
+import { drawProse } from './prose.js';
+
+/** @import { LessonSteps } from '../controls/lesson-steps.js' */
+/** @import { Article, ArticleQuestion, ArticleSection, Prose, State } from '../types.d.ts' */
+
+/** On a phone, a stage with more nodes takes room from the text. */
+const FEW_NODES = 5;
+
+export class ArticleView {
+  /** @param {LessonSteps} steps */
+  constructor(steps) {
+    this.steps = steps;
+    this.root = byId('article');
+    this.belowHeadline = byId('prediction');
+    /** @type {unknown[]} */
+    this.seen = [];
+  }
+
+  /** @param {State} state */
+  update(state) {
+    const { article, answers } = state;
+    const [place, isReading] = [placeOf(state), showsText(state)];
+    const asks = isAsking(state) && !state.playing;
+    document.body.classList.toggle('reading', isReading);
+    document.body.classList.toggle('following', place >= 0);
+    document.body.classList.toggle('crowded', (state.view?.nodes.length ?? 0) > FEW_NODES);
+    document.body.classList.toggle('asking', asks);
+    render(isReading ? nothing : this.#drawAlone(state, asks), this.belowHeadline);
+    const [seen, before] = [[article, place, isReading, answers], this.seen];
+    if (seen.every((it, i) => it === before[i])) return;
+    this.seen = seen;
+    this.root.hidden = !isReading;
+    render(article && isReading ? this.#draw(state, article, place) : nothing, this.root);
+    if (isReading && place >= 0) this.#scroll(state, before[0] === article && before[1] === place);
+  }
+
+  /**
+   * @param {State} state
+   * @param {Article} article
+   * @param {number} place
+   */
+  #draw(state, { title, paper, sections, rule }, place) {
+    const fold = foldOf(state);
+    const second = sections.findIndex(({ run }) => run > 0);
+    const prose = (/** @type {Prose[]} */ all) => guard([all], () => drawProse(all));
+    const drawSection = (/** @type {ArticleSection} */ section, /** @type {number} */ i) => {
+      const { heading, body, stop, question } = section;
+      const show = (/** @type {Event} */ { target }) => {
+        const isOther = target instanceof Element && target.closest('a, button:not(.go-here)');
+        if (heading.length > 0 && !isOther && getSelection()?.isCollapsed) this.steps.show(i, true);
+      };
+      const look = [stop ? 'stop' : '', place >= 0 && i > place && heading.length ? 'ahead' : ''];
+      return html`<section class=${look.join(' ')} data-stop=${stop?.id ?? nothing} aria-current=${i === place ? 'step' : nothing} @click=${show}>
+          ${heading.length > 0 ? html`<h3><button type="button" class="go-here">${prose(heading)}</button></h3>` : nothing}
+          ${prose(body)}${drawDeviation(stop ?? undefined)}
+          ${i === second && rule ? html`<p class="deviation"><button type="button" aria-haspopup="dialog" @click=${() => buttonById('explain').click()}>Show the code of this rule</button></p>` : nothing}
+        </section>
+        ${question ? this.#drawQuestion(question, i, state.answers[i], i === fold) : nothing}`;
+    };
+    return html`<h2>${title}</h2>${paper ? html`<p class="paper">${paper}</p>` : nothing}
+      ${sections.slice(0, fold < 0 ? undefined : fold + 1).map(drawSection)}
+      ${fold < 0 ? nothing : html`<p class="fold">The text goes on after this question.</p>`}`;
+  }
+
+  /**
+   * @param {ArticleQuestion} question
+   * @param {number} index of its section
+   * @param {number | undefined} chosen
+   * @param {boolean} isOpen
+   */
+  #drawQuestion({ text, answers }, index, chosen, isOpen) {
+    const result = answers[chosen ?? -1];
+    const drawAnswer = (
+      /** @type {ArticleQuestion['answers'][number]} */ [words, isRight],
+      /** @type {number} */ i,
+    ) =>
+      html`<button type="button" class=${result && isRight ? 'right' : nothing} ?disabled=${Boolean(result)} aria-pressed=${result ? i === chosen : nothing} aria-keyshortcuts=${isOpen ? i + 1 : nothing} @click=${() => this.steps.answer(index, i)}>${words}</button>`;
+    return html`<div class="ask" data-testid=${isOpen ? 'prediction' : nothing} role="group" aria-labelledby="ask-${index}"><p id="ask-${index}">${text}</p>${answers.map(drawAnswer)}<div role="status">${result ? drawResult(result) : nothing}</div></div>`;
+  }
+
+  /**
+   * The open question, or what the run has made of the last answer.
+   * @param {State} state
+   * @param {boolean} asks
+   */
+  #drawAlone(state, asks) {
+    const index = asks ? foldOf(state) : askedOf(state);
+    const question = state.article?.sections[index]?.question;
+    if (question && asks) return this.#drawQuestion(question, index, undefined, true);
+    const result = question?.answers[state.answers[index] ?? -1];
+    return result && state.view?.timeNs === question?.decidedNs ? drawResult(result) : nothing;
+  }
+
+  /**
+   * Brings the current section into view, with as much of what belongs to it as fits.
+   * @param {State} state
+   * @param {boolean} hasAnswered whether only an answer is new
+   */
+  #scroll(state, hasAnswered) {
+    const { root } = this;
+    const current = root.querySelector('[aria-current]');
+    if (!(current instanceof HTMLElement)) return;
+    let last = current;
+    while (last.nextElementSibling?.matches(':not(.ahead, .fold)'))
+      last = /** @type {HTMLElement} */ (last.nextElementSibling);
+    const showsEnd = last.offsetTop + last.offsetHeight + 48 - root.clientHeight;
+    const isFirst = root.querySelector('.stop') === current;
+    const top = hasAnswered
+      ? Math.max(root.scrollTop, showsEnd)
+      : Math.min(isFirst ? 0 : current.offsetTop - 4, Math.max(showsEnd, root.scrollTop));
+    root.scrollTo({ top, behavior: state.reducedMotion || isFirst ? 'instant' : 'smooth' });
+  }
+}
+
+/** @param {ArticleQuestion['answers'][number]} answer */
+function drawResult([, isRight, reason]) {
+  return html`<p data-testid="result"><b class=${isRight ? 'right' : nothing}>${isRight ? 'You were right.' : 'Not quite.'}</b> ${reason}</p>`;
+}

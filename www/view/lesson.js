@@ -1,0 +1,100 @@
+// Where the reader is in a lesson. Places are indexes of the article's sections, and follow from the time of the run.
+
+/** @import { State } from '../types.d.ts' */
+
+/**
+ * The current section: the stop that the run is at or on its way to, or a heading after that stop which the reader has
+ * gone on to. -1 outside a lesson, and after a command of the reader's own.
+ * @param {State} state
+ */
+export function placeOf({ article, commentary, view, section }) {
+  const { run, isFollowed } = commentary?.lesson ?? {};
+  if (!article || !view || !isFollowed) return -1;
+  const stops = article.sections.map((it) => (it.run === run && it.stop ? it.stop.atNs : -1));
+  const ahead = stops.findIndex((atNs) => atNs >= view.timeNs);
+  const place = ahead < 0 ? stops.findLastIndex((atNs) => atNs >= 0) : ahead;
+  const between = article.sections.slice(place + 1, section + 1);
+  return section > place && !between.some(({ stop }) => stop) ? section : place;
+}
+
+/**
+ * The section before or after the current one; -1 if there is none. Without the text, only stops count.
+ * @param {State} state
+ * @param {1 | -1} by
+ */
+export function stepOf(state, by) {
+  const sections = state.article?.sections ?? [];
+  const [place, first] = [placeOf(state), sections.findIndex(({ stop }) => stop)];
+  const steps = sections.flatMap(({ stop, heading }, i) =>
+    stop || (heading.length > 0 && i > first && showsText(state)) ? i : [],
+  );
+  return (by > 0 ? steps.find((i) => i > place) : steps.findLast((i) => i < place)) ?? -1;
+}
+
+/**
+ * Whether the page has room for the article. Otherwise it shows the heading of each stop.
+ * @param {State} state
+ */
+export function showsText({ article, isLecture, tab }) {
+  return article !== null && !isLecture && (tab === '' || innerWidth >= 1000);
+}
+
+/**
+ * The first section whose question is neither answered nor skipped; -1 if there is none.
+ * @param {State} state
+ */
+export function foldOf({ article, answers }) {
+  return article?.sections.findIndex(({ question }, i) => question && !(i in answers)) ?? -1;
+}
+
+/**
+ * Whether a question comes before the next step.
+ * @param {State} state
+ */
+export function isAsking(state) {
+  const [fold, next] = [foldOf(state), stepOf(state, 1)];
+  return placeOf(state) >= 0 && fold >= 0 && (next < 0 || fold < next);
+}
+
+/**
+ * The last section with a question that this run has reached; -1 if there is none.
+ * @param {State} state
+ */
+export function askedOf(state) {
+  const [place, run] = [placeOf(state), state.commentary?.lesson?.run];
+  const isAsked = (/** @type {import('../types.d.ts').ArticleSection} */ it) =>
+    it.run === run && it.question;
+  return state.article?.sections.slice(0, place + 1).findLastIndex(isAsked) ?? -1;
+}
+
+/**
+ * When Play stops: at the next open question, or else at the last stop. 0 if neither lies ahead.
+ * @param {State} state
+ */
+export function endOfPlayNs(state) {
+  const { article, answers, commentary, view } = state;
+  let endNs = 0;
+  for (const [i, { run, stop, question }] of article?.sections.entries() ?? []) {
+    if (run !== commentary?.lesson?.run || placeOf(state) < 0) continue;
+    if (stop && stop.atNs > (view?.timeNs ?? 0)) endNs = stop.atNs;
+    if (endNs > 0 && question && !(i in answers)) break;
+  }
+  return endNs;
+}
+
+/**
+ * The part of the way to the next stop that the run is in; `null` after the last stop.
+ * @param {State} state
+ */
+export function stretchOf({ article, commentary, view }) {
+  const { run, isFollowed } = commentary?.lesson ?? {};
+  const stops = isFollowed ? article?.sections.filter((it) => it.run === run) : [];
+  let fromNs = 0;
+  for (const { stop } of stops ?? []) {
+    for (const [i, toNs] of stop?.spans.flat().entries() ?? []) {
+      if (toNs > (view?.timeNs ?? 0)) return { fromNs, toNs, isWait: i % 2 === 0 };
+      fromNs = Math.max(fromNs, toNs);
+    }
+  }
+  return null;
+}
