@@ -81,6 +81,7 @@ export type Simulator = Pick<
   | 'branchWithoutRest'
   | 'continueWithSeed'
   | 'experiments'
+  | 'exportRecording'
   | 'openRecording'
   | 'recording'
   | 'removeBranch'

@@ -38,9 +38,9 @@ test('the main button leads through the course, and each stage fits a phone', as
     await expect(page.locator('#violation')).toBeHidden();
     await expect.poll(overflow).toBe(0);
     titles.add(await page.locator('#article h2').textContent());
-    const url = page.url();
+    const headline = (await page.locator('#headline').textContent()) ?? '';
     await page.locator('#next').click();
-    await expect(page).not.toHaveURL(url);
+    await expect(page.locator('#headline')).not.toHaveText(headline);
   }
   await expect(page).toHaveURL(/#scenario=challenge-throughput$/);
   expect(titles.size).toBe(26);

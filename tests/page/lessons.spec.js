@@ -57,6 +57,14 @@ test('a link and a picture of a run without its rule say so', async ({ page, con
   await expect(other.locator('#headline')).toHaveText(/finds its key empty/);
 });
 
+test('an export names a rule that only an option switches off', async ({ page }) => {
+  await open(page, '#scenario=why-three-off');
+  await button(page, 'Share').click();
+  const download = page.waitForEvent('download');
+  await button(page, 'As text').click();
+  expect(await readFile(await (await download).path(), 'utf8')).toContain('is switched off');
+});
+
 test('"Why?" opens the lesson of a sentence, and Back returns to it', { tag: '@nightly' }, async ({
   page,
 }) => {
@@ -93,6 +101,7 @@ test('the first view offers the first lesson, which shows only what it has intro
     return false;
   });
   await expect(mainButton(page, 'Next lesson')).toBeVisible();
+  await button(page, 'Previous sentence').click();
   await showEverything(page);
   await expect(page.locator('.stage')).toContainText('term');
   await expect(page.locator('#article')).toBeVisible();

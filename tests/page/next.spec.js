@@ -105,7 +105,7 @@ test('going back to phase 1 shows its steady load, not the initial fill', {
   const cut = page.getByRole('slider', { name: 'Split at' });
   await cut.fill('100');
   await cut.fill('101');
-  await expect(shares).toContainText(/[1-9]\d requests/);
+  await expect(shares).toContainText(/keys 1–100: [1-9]\d requests/);
   const steady = (await shares.textContent()) ?? '';
   await runPhases(page, 2);
   await page.locator('#phases button').first().click();

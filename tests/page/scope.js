@@ -202,6 +202,7 @@ export function answersOf(page) {
  */
 export async function stepUntil(page, isThere) {
   const next = page.locator('#next');
+  await page.locator('body.following').waitFor();
   for (;;) {
     await expect(next).not.toHaveAttribute('aria-disabled');
     await expect(page.locator('#headline')).not.toHaveAttribute('aria-busy');

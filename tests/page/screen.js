@@ -23,6 +23,7 @@ export function screenOf(page) {
       replicas: texts('.chip[data-pick]:not([style*="display: none"])').split(' | ').sort(),
       sceneSize: document.querySelector('.chip')?.closest('svg')?.getAttribute('viewBox'),
       headline: texts('#headline'),
+      paragraph: texts('#article [aria-current] h3'),
       verdict: hasVerdict ? texts('[data-testid=checks] li') : '',
       answer: texts('[data-testid=prediction] p, [data-testid=result]'),
       mainButton: texts('#next'),

@@ -19,9 +19,9 @@ h1,h2,h3{line-height:1.25;break-after:avoid}h3{margin:1.8em 0 .5em;font-size:1.1
 img{display:block;max-width:100%;margin:auto;border-radius:8px}
 .ask{padding:0 1em .8em;border:1px solid #8888;border-radius:8px;break-inside:avoid}
 article+article{margin-top:4em}pre{white-space:pre-wrap}td,th{padding:.2em .6em;text-align:left}
-@media print{html{font-size:10.5pt}body{max-width:none;margin:0}nav{display:none}
+@media print{html{font-size:10.5pt}body{max-width:none;margin:0}nav{display:none}h3{margin-top:.9em}@page{margin:12mm 16mm}
 .chapter{break-before:page}.stop{display:flow-root;break-inside:avoid}
-img{float:right;width:60%;margin:0 0 .6em 1em}.wide img{float:none;width:78%;margin:0 auto}.ask{margin-top:.6em}
+img{float:right;width:55%;margin:0 0 .6em 1em}.wide img{float:none;width:78%;margin:0 auto}.ask{margin-top:.6em}
 a{color:inherit;text-decoration:none}details{display:none}p{orphans:3}h3+p{break-inside:avoid}}`;
 
 /**

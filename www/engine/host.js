@@ -34,7 +34,6 @@ export const QUERIES = /** @type {const} */ ({
     'continueDecisionSearch',
     'countSlowerReplays',
     'countermeasures',
-    'exportRecording',
     'firstCaption',
     'incidentReport',
     'lineOfMistake',
@@ -103,6 +102,11 @@ export class EngineHost {
     const { wasm } = this.#source;
     const path = wasm?.engine.missingFile(name);
     if (wasm && path) wasm.engine.addFile(path, await wasm.readCourse(path));
+  }
+
+  /** @param {string} recording */
+  #loadScenarioOf(recording) {
+    return this.#loadScenario(this.#source.wasm?.engine.scenarioOf(recording) ?? '');
   }
 
   /** @param {Load} load */
@@ -213,7 +217,7 @@ export class EngineHost {
    * @param {Opening | null} wanted `null` for the bookmark in the text, or else its end
    */
   async openRecording(text, wanted) {
-    await this.#loadScenario(this.#source.wasm?.engine.scenarioOf(text) ?? '');
+    await this.#loadScenarioOf(text);
     const before = this.#current;
     before?.run.keep();
     try {
@@ -268,6 +272,15 @@ export class EngineHost {
     return reporter.reportBranch();
   }
 
+  /**
+   * An export names the rule that its lesson has switched off.
+   * @param {Parameters<import('../types.d.ts').Simulator['exportRecording']>} args
+   */
+  async exportRecording(...args) {
+    await this.#loadScenarioOf(args[0]);
+    return this.#simulator.exportRecording(...args);
+  }
+
   /** The data that a replay of this run with another seed needs. */
   replaySource() {
     const plan = this.#simulator.replayPlan();
@@ -282,6 +295,7 @@ export class EngineHost {
   async readRecording(recording) {
     const { process } = this.#source;
     if (process) return process.readRecording(recording);
+    await this.#loadScenarioOf(recording);
     const { run } = this.#begin(() => this.#simulator.openRecording(recording));
     await run.seek(run.playback.head(null));
     return this.replaySource();

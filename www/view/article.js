@@ -4,14 +4,11 @@
 import { buttonById, byId } from '../dom.js';
 import { guard, html, nothing, render } from '../vendor/lit-html.js';
 import { drawDeviation } from './deviations.js';
-import { askedOf, foldOf, isAsking, placeOf, showsText } from './lesson.js';
+import { askedOf, foldOf, isAsking, isCrowded, placeOf, showsText } from './lesson.js';
 import { drawProse } from './prose.js';
 
 /** @import { LessonSteps } from '../controls/lesson-steps.js' */
 /** @import { Article, ArticleQuestion, ArticleSection, Prose, State } from '../types.d.ts' */
-
-/** On a phone, a stage with more nodes takes room from the text. */
-const FEW_NODES = 5;
 
 export class ArticleView {
   /** @param {LessonSteps} steps */
@@ -21,6 +18,11 @@ export class ArticleView {
     this.belowHeadline = byId('prediction');
     /** @type {unknown[]} */
     this.seen = [];
+    const refit = () => {
+      this.seen = [];
+      steps.store.changed();
+    };
+    new ResizeObserver(refit).observe(this.root);
   }
 
   /** @param {State} state */
@@ -30,7 +32,7 @@ export class ArticleView {
     const asks = isAsking(state) && !state.playing;
     document.body.classList.toggle('reading', isReading);
     document.body.classList.toggle('following', place >= 0);
-    document.body.classList.toggle('crowded', (state.view?.nodes.length ?? 0) > FEW_NODES);
+    document.body.classList.toggle('crowded', isCrowded(state));
     document.body.classList.toggle('asking', asks);
     render(isReading ? nothing : this.#drawAlone(state, asks), this.belowHeadline);
     const [seen, before] = [[article, place, isReading, answers], this.seen];
@@ -62,7 +64,7 @@ export class ArticleView {
           ${prose(body)}${drawDeviation(stop ?? undefined)}
           ${i === second && rule ? html`<p class="deviation"><button type="button" aria-haspopup="dialog" @click=${() => buttonById('explain').click()}>Show the code of this rule</button></p>` : nothing}
         </section>
-        ${question ? this.#drawQuestion(question, i, state.answers[i], i === fold) : nothing}`;
+        ${question ? this.#drawQuestion(question, i, state.answers[i], i === fold && isAsking(state)) : nothing}`;
     };
     return html`<h2>${title}</h2>${paper ? html`<p class="paper">${paper}</p>` : nothing}
       ${sections.slice(0, fold < 0 ? undefined : fold + 1).map(drawSection)}
@@ -73,7 +75,7 @@ export class ArticleView {
    * @param {ArticleQuestion} question
    * @param {number} index of its section
    * @param {number | undefined} chosen
-   * @param {boolean} isOpen
+   * @param {boolean} isOpen whether the run is at this question
    */
   #drawQuestion({ text, answers }, index, chosen, isOpen) {
     const result = answers[chosen ?? -1];

@@ -33,7 +33,9 @@ export class Snapshots {
    */
   update(state, view, geometry) {
     const cellOf = cellFinder(view, state.sceneDetails);
-    const flights = flightsOf(state).filter(({ message }) => geometry.rowOf(message.shard) >= 0);
+    // A copy would cover the values, where the keys have them as text.
+    const all = geometry.size.values > 0 ? [] : flightsOf(state);
+    const flights = all.filter(({ message }) => geometry.rowOf(message.shard) >= 0);
     this.copies.update(flights, (copy, { keys, message }) => {
       const row = geometry.rowOf(message.shard);
       const cells = { first: cellOf(keys.block.first), last: cellOf(keys.block.last) };
