@@ -18,11 +18,11 @@ h1,h2,h3{line-height:1.25;break-after:avoid}h3{margin:1.8em 0 .5em;font-size:1.1
 .stop h3{font-weight:500}.paper{margin-top:-.6em;opacity:.75}
 img{display:block;max-width:100%;margin:auto;border-radius:8px}
 .ask{padding:0 1em .8em;border:1px solid #8888;border-radius:8px;break-inside:avoid}
-article+article{margin-top:4em}pre{white-space:pre-wrap}td,th{padding:.2em .6em;text-align:left}
+.answers{display:none}article+article{margin-top:4em}pre{white-space:pre-wrap}td,th{padding:.2em .6em;text-align:left}
 @media print{html{font-size:10.5pt}body{max-width:none;margin:0}nav{display:none}h3{margin-top:.9em}@page{margin:12mm 16mm}
 .chapter{break-before:page}.stop{display:flow-root;break-inside:avoid}
 img{float:right;width:55%;margin:0 0 .6em 1em}.wide img{float:none;width:78%;margin:0 auto}.ask{margin-top:.6em}
-a{color:inherit;text-decoration:none}details{display:none}p{orphans:3}h3+p{break-inside:avoid}}`;
+a{color:inherit;text-decoration:none}details{display:none}.answers{display:block;font-size:9pt}p{orphans:3}h3+p{break-inside:avoid}}`;
 
 /**
  * Visits each stop, and then returns to this moment.
@@ -55,7 +55,7 @@ export async function handoutOf(store, session, captions) {
   const title = article?.title ?? view?.scenario?.title ?? 'How does a hot shard split and move?';
   const root = document.createElement('main');
   render(
-    html`<article id=${name} class=${isWide ? 'wide' : nothing}><h2>${title}</h2>${article?.paper ? html`<p class="paper">${article.paper}</p>` : nothing}${parts}</article>`,
+    html`<article id=${name} class=${isWide ? 'wide' : nothing}><h2>${title}</h2>${article?.paper ? html`<p class="paper">${article.paper}</p>` : nothing}${parts}${drawAnswers(sections)}</article>`,
     root,
   );
   const head = Object.assign(document.createElement('title'), { textContent: title }).outerHTML;
@@ -108,7 +108,26 @@ function drawSection({ heading, body, question }, id, picture, page) {
 }
 
 /** @param {ArticleQuestion} question */
-function drawQuestion({ text, answers }) {
+function drawQuestion(question) {
+  const { text, answers } = question;
+  return html`<div class="ask"><p><b>${text}</b></p><ul>${answers.map(([words]) => html`<li>${words}</li>`)}</ul><details><summary>Answer</summary>${drawRight(question)}</details></div>`;
+}
+
+/**
+ * On paper, the answers stand at the end.
+ * @param {ArticleSection[]} sections
+ */
+function drawAnswers(sections) {
+  const all = sections.flatMap(({ question }) =>
+    question ? html`<li>${drawRight(question)}</li>` : [],
+  );
+  return all.length > 0
+    ? html`<div class="answers"><h3>Answers</h3><ol>${all}</ol></div>`
+    : nothing;
+}
+
+/** @param {ArticleQuestion} question */
+function drawRight({ answers }) {
   const right = answers.filter(([, isRight]) => isRight);
-  return html`<div class="ask"><p><b>${text}</b></p><ul>${answers.map(([words]) => html`<li>${words}</li>`)}</ul><details><summary>Answer</summary>${right.map(([words, , reason]) => html`<b>${words}.</b> ${reason} `)}</details></div>`;
+  return right.map(([words, , reason]) => html`<b>${words}.</b> ${reason} `);
 }
