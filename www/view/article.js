@@ -4,11 +4,14 @@
 import { buttonById, byId } from '../dom.js';
 import { guard, html, nothing, render } from '../vendor/lit-html.js';
 import { drawDeviation } from './deviations.js';
-import { askedOf, foldOf, isAsking, isCrowded, placeOf, showsText } from './lesson.js';
+import { askedOf, foldOf, isAsking, placeOf, showsText } from './lesson.js';
 import { drawProse } from './prose.js';
 
 /** @import { LessonSteps } from '../controls/lesson-steps.js' */
 /** @import { Article, ArticleQuestion, ArticleSection, Prose, State } from '../types.d.ts' */
+
+/** On a phone, a stage with more nodes needs more height. */
+const FEW_NODES = 5;
 
 export class ArticleView {
   /** @param {LessonSteps} steps */
@@ -32,7 +35,7 @@ export class ArticleView {
     const asks = isAsking(state) && !state.playing;
     document.body.classList.toggle('reading', isReading);
     document.body.classList.toggle('following', place >= 0);
-    document.body.classList.toggle('crowded', isCrowded(state));
+    document.body.classList.toggle('crowded', (state.view?.nodes.length ?? 0) > FEW_NODES);
     document.body.classList.toggle('asking', asks);
     render(isReading ? nothing : this.#drawAlone(state, asks), this.belowHeadline);
     const [seen, before] = [[article, place, isReading, answers], this.seen];

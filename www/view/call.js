@@ -69,7 +69,11 @@ function drawCard({ name, from, to, fields, checks, reply }, { x, y, w, h }) {
       lines: paragraphs.flatMap((items) => linesOf(items, width, size)),
     })),
   );
-  const best = layouts.find(({ size, lines }) => lines.length * (size + 3) <= height);
+  const best = layouts.find(
+    ({ size, lines }) =>
+      lines.length * (size + 3) <= height &&
+      lines.flat().every(([it]) => widthOfItem(it, size) <= width + MARGIN / 2),
+  );
   const { size, lines } = best ?? layouts.at(-1) ?? { size: 0, lines: [] };
   const step = Math.min(size + 7, height / lines.length);
   const draw = (
@@ -95,7 +99,7 @@ function linesOf(items, width, size) {
   const lines = [];
   let left = Number.POSITIVE_INFINITY;
   for (const item of items.flatMap((it) => halvesOf(it, width, size))) {
-    const own = widthOf(item.plain, size) + widthOf(item.bold, size, true);
+    const own = widthOfItem(item, size);
     if (left + own > width) [lines[lines.length], left] = [[], 0];
     lines.at(-1)?.push([item, left]);
     left += own + GAP;
@@ -109,4 +113,9 @@ function halvesOf(item, width, size) {
   const middle = plain.indexOf(' ', plain.length / 2);
   if (widthOf(plain, size) <= width || middle < 0) return [item];
   return [plain.slice(0, middle), plain.slice(middle + 1)].map((it) => ({ ...item, plain: it }));
+}
+
+/** @type {(item: Item, size: number) => number} */
+function widthOfItem({ plain, bold }, size) {
+  return widthOf(plain, size) + widthOf(bold, size, true);
 }

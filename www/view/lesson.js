@@ -35,17 +35,10 @@ export function stepOf(state, by) {
  * Whether the page has room for the article. Otherwise it shows the heading of each stop.
  * @param {State} state
  */
-export function showsText(state) {
-  const { article, isLecture, isDetailed, tab } = state;
-  const isFull = isDetailed || tab !== '' || (isCrowded(state) && innerHeight < 480);
+export function showsText({ article, isLecture, isDetailed, tab }) {
+  const isFull = isDetailed || tab !== '' || innerHeight < 480;
   return article !== null && !isLecture && (innerWidth >= 1000 || !isFull);
 }
-
-/**
- * Whether the stage needs more room than a phone usually gives it.
- * @param {State} state
- */
-export const isCrowded = ({ view }) => (view?.nodes.length ?? 0) > 5;
 
 /**
  * The first section whose question is neither answered nor skipped; -1 if there is none.
