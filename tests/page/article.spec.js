@@ -2,6 +2,7 @@
 
 import { readFile } from 'node:fs/promises';
 
+import { FOLLOWED_SPEED, Pacing } from '../../www/engine/pacing.js';
 import {
   allowMotion,
   answersOf,
@@ -65,6 +66,27 @@ test('a lesson waits for its reader, and shows a long wait as a timer', async ({
   await expect(page.locator('#wait')).toBeEmpty();
 });
 
+test('messages have one speed, however long the waits between them are', () => {
+  const spans = [
+    [300e6, 314e6],
+    [330e6, 333e6],
+    [7000e6, 7008e6],
+  ];
+  const article = { sections: [{ run: 0, stop: { atNs: 7008e6, spans } }] };
+  const commentary = { lesson: { run: 0, isFollowed: true }, steps: [] };
+  const pacing = new Pacing();
+  const paceAt = (/** @type {number} */ timeNs) => {
+    const state = { article, commentary, view: { timeNs }, playing: true, chosenSpeed: 0 };
+    return [pacing.speed(/** @type {any} */ (state), 1, true), pacing.limitNs];
+  };
+  for (const [fromNs = 0, toNs] of spans) {
+    // A wait must not run into the messages that follow it.
+    expect(paceAt(fromNs - 1)[1]).toBe(fromNs);
+    expect(paceAt(fromNs)).toEqual([FOLLOWED_SPEED, toNs]);
+  }
+  expect(paceAt(1000e6)[0]).toBeGreaterThan(1);
+});
+
 test('Play goes on to the next question', async ({ page }) => {
   await open(page, '?speed=10#scenario=one-write');
   await button(page, 'Play').click();
@@ -114,6 +136,10 @@ test('a handout has the whole text and a picture of each stop, without scripts',
     .evaluateAll((all) => all.map((it) => it.getAttribute('src')));
   expect(new Set(pictures).size).toBe(11);
   expect(decodeURIComponent(pictures[10] ?? '')).toContain('Rule switched off');
+  await expect(reader.locator('.answers')).toBeHidden();
+  await reader.emulateMedia({ media: 'print' });
+  await expect(reader.locator('.answers b')).toHaveText(['20.', '10: the 20 is lost.']);
+  await expect(reader.locator('.answers')).toBeVisible();
   await reader.close();
 });
 
