@@ -4,12 +4,15 @@
 import { wireAssertions } from './controls/assertions.js';
 import { Course } from './controls/course.js';
 import { wireEmbedding } from './controls/embedding.js';
+import { Exercise } from './controls/exercise.js';
 import { wireFiles } from './controls/files.js';
 import { createGallery } from './controls/gallery.js';
 import { Handles } from './controls/handles.js';
+import { Homework } from './controls/homework.js';
 import { LessonLine } from './controls/lesson-line.js';
 import { LessonSteps } from './controls/lesson-steps.js';
 import { wireLoad } from './controls/load.js';
+import { Marking } from './controls/marking.js';
 import { wireScriptActions } from './controls/script-actions.js';
 import { createShareSheet } from './controls/share.js';
 import { byId } from './dom.js';
@@ -25,7 +28,6 @@ import { Exhibit } from './view/exhibit.js';
 import { Explanation } from './view/explanation.js';
 import { Futures } from './view/futures.js';
 import { About, fillGlossary } from './view/glossary.js';
-import { Goal } from './view/goal.js';
 import { fillHelpText } from './view/help-text.js';
 import { wireHints } from './view/hints.js';
 import { Inspector } from './view/inspector.js';
@@ -62,19 +64,22 @@ export function createDetails(store, session, address, history, captions, scene)
   byId('deviations').addEventListener('click', () => showDeviations(null));
   const explanation = new Explanation(store, session, captions);
   const course = isLive() || isOwnApplication() ? null : new Course(store, history);
-  const steps = new LessonSteps(store, session);
+  const [exercise, homework] = [new Exercise(store, session), new Homework(store, session)];
+  const marking = new Marking(store, session);
+  const steps = new LessonSteps(store, session, homework);
   captions.lesson = steps;
   /** These follow the headline, so they are drawn in every frame. */
   const story = [
+    exercise,
+    homework,
     new Exhibit(explanation, session),
     explanation,
     steps,
     new LessonLine(session, address, history, course, steps),
-    new ArticleView(steps),
+    new ArticleView(steps, exercise, marking),
     new Wait(),
     new Handles(store, session, scene),
     new PaperLayer(scene),
-    new Goal(session),
   ];
   /** @type {Part[]} */
   const parts = [
@@ -102,7 +107,7 @@ export function createDetails(store, session, address, history, captions, scene)
     course,
     gallery: createGallery(store, session, history, course),
     share: createShareSheet(store, session, address, captions),
-    files: wireFiles(store, session, captions, isOwnApplication() ? null : wireAssertions(session)),
+    files: wireFiles(store, session, captions, marking, isOwnApplication() ? null : wireAssertions(session)),
   };
   return { story, parts, dialogs };
 }

@@ -153,16 +153,18 @@ export class Session {
   }
 
   /**
-   * Starts the first or the second run of the lesson on screen.
+   * Starts a run of the lesson on screen.
    * @param {number} run
    * @param {number} atNs
+   * @param {string} [attempt] the reader's earlier moves in its exercise
+   * @param {string} [seed]
    */
-  startLessonRun(run, atNs) {
+  startLessonRun(run, atNs, attempt = '', seed = this.store.state.view?.seed ?? '') {
     const { startOptions: last, article, units } = this.store.state;
     const isBuiltIn = units.some(({ name }) => name === article?.runs[0]);
     const named = { scenario: article?.runs[run] ?? '', shards: 0, script: '' };
     const how = { startOptions: isBuiltIn ? named : last };
-    return this.#orShowProblem(this.#replaceRun(how, 'startLessonRun', run, atNs));
+    return this.#orShowProblem(this.#replaceRun(how, 'startLessonRun', run, atNs, attempt, seed));
   }
 
   /**
@@ -227,7 +229,6 @@ export class Session {
       return null;
     }
     return this.#inTurn(async () => {
-      await this.#leaveTest();
       await this.#pause();
       const prelude = await this.client.call('scriptToHere');
       this.store.receive(await this.client.call('runScript', text, false));
@@ -285,9 +286,7 @@ export class Session {
 
   /** Returns to the moment before the user's last command, on a new branch without it. */
   undo() {
-    return this.store.state.bookmark?.reader.isInTest
-      ? this.leaveTest()
-      : this.#whilePaused('undo');
+    return this.#whilePaused('undo');
   }
 
   /**
@@ -558,31 +557,6 @@ export class Session {
     if (runId === this.store.state.runId) this.store.set({ difference });
   }
 
-  /** Tests the end of this branch against the goal of its challenge. */
-  testChallenge() {
-    return this.#inThisRun(async () => {
-      await this.#pause();
-      const { view } = this.store.state;
-      if (view) this.store.set({ problem: '', ...selectionFor(view, 'none:0') });
-      // A test that has failed to run leaves the page with its last progress.
-      if (!(await this.#show(this.client.call('testChallenge'))))
-        await this.#show(this.client.call('report'));
-    });
-  }
-
-  /** Returns from the crash that a test has shown to the reader's own cluster. */
-  leaveTest() {
-    return this.#inThisRun(() => this.#leaveTest());
-  }
-
-  /** @returns {Promise<boolean>} whether the run was on a test's branch */
-  async #leaveTest() {
-    if (!this.store.state.bookmark?.reader.isInTest) return false;
-    await this.#pause();
-    await this.#show(this.client.call('leaveTest'));
-    return true;
-  }
-
   /** Plays the next phase to its end. */
   nextPhase() {
     return this.#inTurn(() => this.#runToPhase((this.store.state.view?.phase.completed ?? 0) + 1));
@@ -598,9 +572,9 @@ export class Session {
 
   /** @param {number} phase */
   async #runToPhase(phase) {
-    const { view, phaseEndNs, marks, commentary } = this.store.state;
-    // These have no phases to choose from.
-    if (!view || view.scenario || commentary?.challenge) return;
+    const { view, phaseEndNs, marks } = this.store.state;
+    // A scenario has no phases to choose from.
+    if (!view || view.scenario) return;
     const end = phaseEndNs[phase];
     if (phase > view.phase.completed) {
       this.targetPhase = phase;
@@ -704,7 +678,6 @@ export class Session {
   #whilePaused(name, ...args) {
     return this.#inThisRun(async () => {
       await this.#pause();
-      await this.#leaveTest();
       await this.#show(this.client.call(name, ...args));
     });
   }
@@ -730,8 +703,7 @@ export class Session {
         const reader = 'report' in answer ? answer.reader : opening?.reader;
         store.set({ startOptions, ...(reader && stateFor(store.state, reader)) });
         this.onReplaced(left);
-        const { article, isRunningScript, commentary } = store.state;
-        if (plays && !article && (isRunningScript || !commentary?.challenge))
+        if (plays && !store.state.article)
           await this.#play(ENDLESS);
         else if (waits) this.wait();
         return answer;
@@ -782,12 +754,6 @@ export class Session {
    */
   async #submit(command) {
     const { state } = this.store;
-    if (state.commentary?.challenge && state.isRunningScript && state.view?.phase.running) {
-      this.store.set({ problem: 'The challenge has not begun yet. Go forward on the timeline.' });
-      return false;
-    }
-    // Commands are for the reader's own cluster, where the node that the test has crashed is up.
-    if ((await this.#leaveTest()) && command.type === 'restart') return false;
     // Clear any error from an earlier command.
     this.store.set({ problem: '' });
     // The stop to which a lesson plays will not come.

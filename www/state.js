@@ -198,7 +198,7 @@ export class Store {
     state.interruptions = report.interruptions ?? state.interruptions;
     if (report.branches) state.branches = report.branches;
     state.bookmark = report.bookmark ?? null;
-    if (report.saved) [state.saved, state.verdict] = [report.saved, report.verdict ?? null];
+    if (report.saved) state.saved = report.saved;
     const { playing, isLagging, headNs, isRunningScript, scriptError, commandCount } = report;
     state.nextSentenceNs = report.nextSentenceNs ?? null;
     if (scriptError) state.problem = scriptError;

@@ -7,7 +7,6 @@ import type {
   Bookmark,
   Branch,
   Cause,
-  Check,
   Commentary,
   Comparison,
   CourseUnit,
@@ -22,6 +21,7 @@ import type {
   SceneDetails,
   SeekTarget,
   StepCaption,
+  Verdict,
   Versions,
   View,
   Caption as ViewCaption,
@@ -191,9 +191,8 @@ export interface Report {
   headNs: number;
   /** The engine's part of the bookmark of this moment. Real processes have none. */
   bookmark?: Bookmark;
-  /** These two are left out while only time passes. */
+  /** Left out while only time passes. */
   saved?: State['saved'];
-  verdict?: Verdict | null;
 }
 /** Where the reader is: see saved-run.js. */
 export type SavedRun = NonNullable<RunState['saved']> &
@@ -235,14 +234,8 @@ export interface Piece {
   shard: number;
   node: number;
 }
-export interface Verdict {
-  result: 'testing' | 'passed' | 'failed';
-  checks: Check[];
-  /** Whether the reader's cluster has had no command since the test. */
-  isCurrent: boolean;
-  /** The number of commands up to the moment that shows the result. */
-  shownCommands: number;
-}
+/** A copy of the run that has gone on: its name, and what it has found. */
+export type Trial = [string, [string, number, number]];
 export interface Mark {
   /** For a violation: what is wrong. */
   problem: string;
@@ -306,7 +299,7 @@ export interface RunState {
   saved: { text: string; isUnchanged: boolean } | null;
   /** The engine's part of the bookmark of this moment. */
   bookmark: Bookmark | null;
-  /** The last test of a challenge. */
+  /** What the run says about its goals, in the reader's turn. */
   verdict: Verdict | null;
   /** The section of the article that the reader has gone to last. */
   section: number;

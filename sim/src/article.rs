@@ -7,12 +7,15 @@ use serde::Serialize;
 use crate::command::Command;
 use crate::deviation::Deviation;
 use crate::error::{Error, ScriptError};
-use crate::lesson::{Cue, Facts, Known, Prose, Question, Section, Stop, Style, Words, holds};
+use crate::exercise::moves_of;
+use crate::lesson::{
+    Case, Cue, Facts, Finding, Goal, Known, Prose, Query, Question, Section, Stop, Style, Words,
+};
 use crate::narrator::Picture;
 use crate::options::Options;
 use crate::scenario::Scenario;
 use crate::script::Script;
-use crate::simulation::{Budget, Simulation};
+use crate::simulation::{Budget, Futures, Simulation};
 use shardscope_engine::cluster::TimedCommand;
 
 /// No lesson waits this long for an event.
@@ -49,6 +52,8 @@ pub struct Article {
     pub switch: String,
     /// The name of the planted bug or the option that takes a rule out; empty if the switch is a choice.
     pub rule: String,
+    /// If it is a homework, what tells the versions of its file apart; otherwise empty.
+    pub homework: String,
     /// Its text.
     pub sections: Vec<ArticleSection>,
     /// The first thing that has not gone as the file says; empty if all did.
@@ -70,6 +75,42 @@ pub struct ArticleSection {
     pub stop: Option<ArticleStop>,
     /// The question that follows it.
     pub question: Option<ArticleQuestion>,
+    /// The same in a homework, which does not tell the right answers.
+    pub task: Option<ArticleTask>,
+    /// The goal that follows it.
+    pub goal: Option<ArticleGoal>,
+}
+
+/// A question of a homework.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(feature = "types", derive(ts_rs::TS))]
+#[serde(rename_all = "camelCase")]
+#[non_exhaustive]
+pub struct ArticleTask {
+    /// Its words.
+    pub text: String,
+    /// Those of each answer.
+    pub answers: Vec<String>,
+    /// Whether the reader ticks all right answers.
+    pub takes_several: bool,
+}
+
+/// What the reader must bring about, and with which means.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(feature = "types", derive(ts_rs::TS))]
+#[serde(rename_all = "camelCase")]
+#[non_exhaustive]
+pub struct ArticleGoal {
+    /// The words of each goal.
+    pub items: Vec<String>,
+    /// The names of the commands that are allowed.
+    pub tools: Vec<&'static str>,
+    /// The limit of moves.
+    pub moves_max: Option<u64>,
+    /// What helps; may be empty.
+    pub hint: String,
+    /// The moves of the file's solution; empty without one, and in a homework.
+    pub solution: Vec<String>,
 }
 
 /// A moment of a run.
@@ -103,8 +144,9 @@ pub struct ArticleQuestion {
 }
 
 /// The stops of a run, with the facts and the picture of those that it has reached.
-#[derive(Default)]
 struct Played<'a> {
+    scenario: &'a Scenario,
+    options: Options,
     stops: &'a [Stop],
     facts: Vec<Option<Facts>>,
     pictures: Vec<Picture>,
@@ -116,26 +158,46 @@ impl Article {
     /// The article of a scenario's file; `None` if the page tells that file one sentence at a time.
     #[must_use]
     pub fn of(scenario: &Scenario, seed: u64) -> Option<Self> {
-        (scenario.lesson.style == Style::Article).then(|| Self::play(scenario, seed))
+        let is_article = scenario.lesson.style == Style::Article;
+        is_article.then(|| Self::new(scenario, seed, !scenario.lesson.is_homework))
     }
 
-    /// Plays all runs of a scenario's file.
+    /// Plays all runs of a scenario's file, and its solutions.
     #[must_use]
     pub fn play(scenario: &Scenario, seed: u64) -> Self {
+        let mut article = Self::with_answers(scenario, seed);
+        if article.mistake.is_empty() {
+            let checked = scenario.runs().try_for_each(|it| it.check_goal(seed));
+            article.mistake = checked.err().map(|it| it.to_string()).unwrap_or_default();
+        }
+        article
+    }
+
+    /// Has the right answers even of a homework.
+    pub(crate) fn with_answers(scenario: &Scenario, seed: u64) -> Self {
+        Self::new(scenario, seed, true)
+    }
+
+    fn new(scenario: &Scenario, seed: u64, decides: bool) -> Self {
         let lesson = &scenario.lesson;
-        let runs: Vec<_> = (0..2).filter_map(|run| scenario.with_run(run)).collect();
+        let runs: Vec<_> = scenario.runs().collect();
         let mut played: Vec<_> = runs.iter().map(|it| Played::of(it, seed)).collect();
-        let sections = lesson.sections.iter().map(|it| played[it.run].section(it)).collect();
+        let sections =
+            lesson.sections.iter().map(|it| played[it.run].section(it, decides)).collect();
         let is_rule = lesson.switch.as_ref().is_some_and(|it| it.is_rule);
-        let options: Vec<_> = runs.iter().map(|it| it.options(seed)).collect();
         Self {
             title: lesson.title.clone(),
             paper: lesson.paper.clone(),
             hidden: lesson.hidden.clone(),
-            has_requests: lesson.runs.iter().flat_map(|it| &it.commands).any(is_request),
+            has_requests: lesson.runs.iter().any(|run| {
+                run.commands.iter().any(is_request)
+                    || run.goal.as_ref().is_some_and(|it| it.tools.contains(&"write"))
+            }),
             runs: runs.iter().map(Scenario::name).collect(),
             switch: lesson.switch.iter().map(|it| it.label.as_str()).collect(),
-            rule: if is_rule { name_of_change(&options[0], &options[1]) } else { "" }.into(),
+            rule: if is_rule { name_of_change(&played[0].options, &played[1].options) } else { "" }
+                .into(),
+            homework: if lesson.is_homework { scenario.digest() } else { String::new() },
             sections,
             mistake: played.into_iter().find_map(|it| it.mistake).unwrap_or_default(),
         }
@@ -158,13 +220,15 @@ fn name_of_change(with: &Options, without: &Options) -> &'static str {
 impl<'a> Played<'a> {
     fn of(scenario: &'a Scenario, seed: u64) -> Self {
         let stops = &scenario.lesson.runs[scenario.run].stops;
-        let mut played = Self { stops, ..Self::default() };
-        played.mistake = played.play(scenario, seed).err().map(|it| it.to_string());
+        let (options, facts, pictures, commands) = (scenario.options(seed), vec![], vec![], vec![]);
+        let mut played =
+            Self { scenario, options, stops, facts, pictures, commands, mistake: None };
+        played.mistake = played.play().err().map(|it| it.to_string());
         played
     }
 
-    fn play(&mut self, scenario: &Scenario, seed: u64) -> Result<(), Error> {
-        let script = Script::parse(scenario.script())?;
+    fn play(&mut self) -> Result<(), Error> {
+        let script = Script::parse(self.scenario.script())?;
         let mut planned_ns = 0;
         for step in &script.steps {
             planned_ns = step.at_ns.unwrap_or(0).max(planned_ns) + step.after_ns;
@@ -172,17 +236,17 @@ impl<'a> Played<'a> {
                 return Err(mistake(step.line, "a run of a lesson takes at most five minutes"));
             }
         }
-        let mut run = Simulation::without_checkers(&scenario.options(seed))?;
+        let mut run = Simulation::without_checkers(&self.options)?;
         let result = script.run(&mut run, WAIT_MAX);
         let missed = |run: &Simulation| {
-            let mut all = self.stops.iter().zip(run.narrator().facts());
+            let mut all = self.stops.iter().zip(facts_of(run));
             all.find(|(stop, facts)| facts.is_none() && !stop.is_optional).map(|it| it.0)
         };
         let end = run.time() + AFTER_SCRIPT;
         while result.is_ok() && missed(&run).is_some() && run.time() < end {
             run.advance(Duration::from_millis(100), Budget::UNBOUNDED);
         }
-        (self.facts, self.pictures) = (run.narrator().facts().into(), run.narrator().pictures());
+        (self.facts, self.pictures) = (facts_of(&run).into(), run.narrator().pictures());
         self.commands = run.recording().commands;
         result?;
         if let Some(stop) = missed(&run) {
@@ -243,25 +307,44 @@ impl<'a> Played<'a> {
         shown.map(|&(from, to)| (from.max(to.saturating_sub(SPAN_MAX_NS)), to)).collect()
     }
 
-    fn section(&mut self, section: &Section) -> ArticleSection {
-        let question = section.question.as_ref().and_then(|it| self.question(it, section.stop));
+    fn section(&mut self, section: &Section, decides: bool) -> ArticleSection {
+        let asked = section.question.as_ref();
+        let question = asked.filter(|_| decides).and_then(|it| self.question(it, section.stop));
         let fill = |text: &str| self.known(section.stop).fill(text);
         let own = section.stop.filter(|_| section.is_stop);
+        let is_homework = self.scenario.lesson.is_homework;
+        let task = |it: &Question| ArticleTask {
+            text: fill(it.text.trim()),
+            answers: it.answers.iter().map(|it| fill(&it.text)).collect(),
+            takes_several: it.takes_several,
+        };
+        let goal = |it: &Goal| ArticleGoal {
+            items: it.items.iter().map(|it| fill(&it.text)).collect(),
+            tools: it.tools.clone(),
+            moves_max: it.moves_max,
+            hint: fill(&it.hint),
+            solution: moves_of(if is_homework { "" } else { &it.solution }),
+        };
         ArticleSection {
             run: section.run,
             heading: Prose::filled(&section.heading, &fill),
             body: Prose::filled(&section.body, &fill),
             stop: own.and_then(|at| self.stop(&self.stops[at].id)),
             question,
+            task: asked.filter(|_| is_homework).map(task),
+            goal: self.scenario.goal().filter(|_| section.has_goal).map(goal),
         }
     }
 
     fn question(&mut self, question: &Question, asked: Option<usize>) -> Option<ArticleQuestion> {
         let deciding = self.stops.iter().position(|it| it.id == question.decided_at);
+        let findings = self.decide(question, deciding).map_err(|it| it.to_string());
+        let findings = findings.map_err(|it| self.mistake.get_or_insert(it)).ok()?;
         let (before, after) = (self.known(asked), self.known(deciding));
-        let answers = question.answers.iter().map(|it| {
-            let is_right = holds(&it.claim, after) == Ok(true);
-            (before.fill(&it.text), is_right, after.fill(it.reason.trim()))
+        let answers = question.answers.iter().zip(findings).map(|(it, found)| {
+            let reason =
+                if it.reason.is_empty() { found.text } else { after.fill(it.reason.trim()) };
+            (before.fill(&it.text), found.holds, reason)
         });
         let decided = ArticleQuestion {
             text: before.fill(question.text.trim()),
@@ -269,7 +352,7 @@ impl<'a> Played<'a> {
             answers: answers.collect(),
         };
         let right = decided.answers.iter().filter(|it| it.1).count();
-        if right == 0 || right == decided.answers.len() {
+        if right == 0 || right == decided.answers.len() && !question.takes_several {
             let which = if right == 0 { "no" } else { "every" };
             let reason = format!(
                 "{which} answer is right at the stop \"{}\"; ```ask can name a later stop",
@@ -279,6 +362,44 @@ impl<'a> Played<'a> {
         }
         Some(decided)
     }
+
+    /// What the run says about each answer.
+    fn decide(&self, question: &Question, stop: Option<usize>) -> Result<Vec<Finding>, Error> {
+        let (known, refuse) = (self.known(stop), |it: String| mistake(question.line, &it));
+        let mut facts = known.at(None).map_err(refuse)?;
+        let needs_run = std::cell::Cell::new(!question.script.is_empty());
+        let judge = |facts: &Facts, ask: &mut dyn FnMut(Query) -> Finding| {
+            let mut case = Case { options: &self.options, facts, known, ask };
+            question.answers.iter().map(|it| case.judge(&it.claim).map_err(refuse)).collect()
+        };
+        let from_facts = judge(&facts, &mut |query| match query {
+            Query::Rate => Finding { figure: facts.rate, ..Finding::default() },
+            Query::Latency(None) => Finding { figure: facts.latency_ns(0), ..Finding::default() },
+            _ => {
+                needs_run.set(true);
+                Finding::default()
+            }
+        });
+        let picture = self.pictures.iter().find(|it| it.id == question.decided_at);
+        let Some(&Picture { told_ns, .. }) = picture.filter(|_| needs_run.get()) else {
+            return from_facts;
+        };
+        let mut commands = self.commands.clone();
+        commands.retain(|it| it.time_ns <= told_ns);
+        commands.push(TimedCommand { fired: u64::MAX, time_ns: told_ns, command: Command::Mark });
+        let mut run = Simulation::at_start(&self.options);
+        run.repeat(&commands, &mut |_, _| {});
+        if !question.script.is_empty() {
+            Script::parse(&question.script)?.run(&mut run, WAIT_MAX)?;
+            facts = run.facts();
+        }
+        let mut futures = Futures::by_replays(&run);
+        judge(&facts, &mut |query| futures.answer(query, &facts))
+    }
+}
+
+fn facts_of(run: &Simulation) -> &[Option<Facts>] {
+    run.narrator().known().map_or(&[], |it| it.facts)
 }
 
 fn mistake(line: u32, reason: &str) -> Error {

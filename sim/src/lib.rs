@@ -46,8 +46,9 @@
 // The modules, from the outside in. No module imports one above it.
 //
 // replay_study   replays a run with many seeds, on all cores
-// challenge_test measures a reader's cluster against the requirements of a challenge
+// homework       marks what students hand in
 // article        plays the runs of a lesson, and completes its text
+// exercise       judges a reader's moves against a goal
 // engine         sessions, runs, recordings, replays and scripts: those of the engine, for this cluster
 // simulation     the façade: submit, step, advance, view, digest, recording
 // scenario       carries out the four phases, and finds the files of scenarios
@@ -63,11 +64,12 @@
 #![forbid(unsafe_code)]
 
 mod article;
-mod challenge_test;
 mod checker;
 mod cluster;
 mod deviation;
 mod engine;
+mod exercise;
+mod homework;
 mod lesson;
 mod medium;
 mod narrator;
@@ -134,13 +136,14 @@ pub use shardscope_engine::{
 
 #[doc(hidden)]
 pub use self::{
-    article::{Article, ArticleQuestion, ArticleSection, ArticleStop},
-    challenge_test::{Check, Evidence},
+    article::{Article, ArticleGoal, ArticleQuestion, ArticleSection, ArticleStop, ArticleTask},
     checker::LinearizabilityChecker,
     cluster::CommandResult,
     engine::{ReplayPlan, Session},
+    exercise::{Check, Verdict, WithRule},
+    homework::{Homework, Marks},
     lesson::{Lesson, Prose},
-    narrator::{CaptionTimes, ChallengeView, Commentary, LessonView, Reading},
+    narrator::{CaptionTimes, Commentary, LessonView, Reading},
     observer::{
         CheckerSummary, ClientSnapshot, ClusterHistory, ClusterSnapshot, Narration, PendingRequest,
         PhaseProgress, SceneDetails,
@@ -155,11 +158,12 @@ pub use self::{
     },
     report::{Prevention, ReplayFindings, Report, ReportSection, ReportView},
     run::{BRANCHES_MAX, Branch, BranchTree, RecordedCommand, StartedScript},
-    scenario::{CHALLENGES, Challenge, CourseUnit, HotKeys, Load},
+    scenario::{CourseUnit, HotKeys, Load},
     script::{
         CommandReference, EventMatcher, MessageMatcher, NodeBinding, RoleSelector, ScriptStep,
     },
     session::{Bookmark, BranchView, Position, ReaderState, SeekPlan, Timeline},
-    simulation::{NodeUsage, Usage},
+    simulation::{Futures, NodeUsage, Outcome, Usage},
+    stage::StoredLog,
     version::SOURCE_DIGEST,
 };

@@ -339,7 +339,10 @@ impl ReplayStudy {
 }
 
 /// Runs replays on all cores, and returns their results in order.
-fn in_parallel<R: Copy + Sync, T: Send>(
+///
+/// # Errors
+/// The first error of a replay, or that one has panicked.
+pub fn in_parallel<R: Copy + Sync, T: Send>(
     replays: &[R],
     run: impl Fn(R) -> Result<T, String> + Sync,
 ) -> Result<Vec<T>, String> {

@@ -2,8 +2,11 @@
 //!
 //! It owns the cluster and the observer, counts steps and records commands.
 
+mod futures;
 mod logs;
+mod operation_trials;
 mod operations;
+mod search;
 mod simulated_cluster;
 mod time_out;
 mod usage;
@@ -11,6 +14,7 @@ mod usage;
 use std::rc::Rc;
 use std::time::Duration;
 
+pub use futures::{Futures, Outcome};
 pub use usage::{NodeUsage, Usage};
 
 use crate::cluster::{Cluster, CommandResult};
@@ -21,7 +25,7 @@ use crate::moment::{Moment, RunOutcome};
 use crate::narrator::{Commentary, Context, Narrator, Outline, Reading};
 use crate::observer::{Narration, Observer, SceneDetails, Violation, shard_without_quorum};
 use crate::options::Options;
-use crate::scenario::{Challenge, Phases, Scenario, lesson_about};
+use crate::scenario::{Phases, Scenario, lesson_about};
 use crate::view::{
     AvailabilityChange, CauseView, Interruption, MessageDiagram, Outage, OutcomeView, View,
 };
@@ -392,16 +396,8 @@ impl Simulation {
         &self.narrator
     }
 
-    /// The median latency of the clients in a site, in the last second; `None` without requests.
-    pub(crate) fn latency_in_site_ns(&self, site: u16) -> Option<u64> {
-        let clients = self.options().clients_in_site(site);
-        Some(self.observer.history.load.latency_of(&clients, self.time()).median_ns)
-            .filter(|ns| *ns > 0)
-    }
-
-    /// Whether placement has finished all changes.
-    pub(crate) fn is_at_rest(&self) -> bool {
-        self.descriptors().iter().all(|it| self.cluster.is_reconciled(it.shard))
+    pub(crate) fn scenario(&self) -> Option<&Scenario> {
+        self.phases.scenario.as_ref()
     }
 
     /// What the narrator has told about the run of a session.
@@ -426,22 +422,18 @@ impl Simulation {
         session: &Session<Self>,
         logs: bool,
     ) -> (View, Commentary) {
-        let (Self { cluster, narrator, phases, log, .. }, view) =
+        let (Self { cluster, narrator, phases, .. }, view) =
             (session.run().simulation(), session.view(logs));
-        let challenge = Challenge::named(&cluster.options.scenario);
         let scenario = phases.scenario.as_ref();
         let context = Context {
             authored_until: Time::from_nanos(session.authored_until_ns()),
             phase: phases.state(session.run().script_awaits_phase()),
-            goal: challenge.map(|it| it.goal(log.commands())),
             reading,
             lesson_run: scenario.filter(|it| it.lesson.style == Style::Article).map(|it| it.run),
             rule_off: Scenario::rule_off(scenario, &cluster.options),
             lesson_about,
         };
-        let mut commentary = narrator.commentary(cluster, &view, &context);
-        commentary.upgraded =
-            challenge.map_or_else(Vec::new, |it| it.upgraded_nodes(log.commands()));
+        let commentary = narrator.commentary(cluster, &view, &context);
         (view, commentary)
     }
 

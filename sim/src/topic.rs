@@ -26,7 +26,7 @@ topics! {
     Balancing "balancing", Campaign "campaign", CaughtUp "caught-up", ChildLeads "child-leads",
     Clocks "clocks", Commit "commit", Compacted "compacted", Confirming "confirming", Copied "copied", Crash "crash",
     Deposed "deposed", Destroy "destroy", Diverged "diverged", Drain "drain", Dropped "dropped", Ending "ending",
-    FirstCommit "first-commit", Goal "goal", HalfLost "half-lost", Healed "healed", Held "held", Hot "hot",
+    FirstCommit "first-commit", HalfLost "half-lost", Healed "healed", Held "held", Hot "hot",
     IsHot "is-hot", Isolated "isolated", Joint "joint", Late "late", Leader "leader", Leads "leads",
     LearnerGivenUp "learner-given-up", LeaseEnded "lease-ended", LeaveJoint "leave-joint", Lesson "lesson",
     Load "load", Logged "logged",

@@ -18,7 +18,7 @@ const END: SeekTarget = SeekTarget::Time(30_000_000_000);
 const SLOW_NS: u64 = 250_000_000;
 
 #[derive(Clone, Copy, Debug, PartialEq)]
-enum Harm {
+pub(crate) enum Harm {
     OldValue,
     NoValue,
     NoAnswer,
@@ -44,7 +44,7 @@ const HARMS: &[(&str, Harm)] = &[
 ];
 
 /// What is wrong with the last operation of a single client on a single key.
-fn harm_in(events: &[Event]) -> Option<Harm> {
+pub(crate) fn harm_in(events: &[Event]) -> Option<Harm> {
     let (mut written, mut began_ns, mut harm) = (None, 0, None);
     for Event { time, kind, .. } in events {
         match *kind {
@@ -69,7 +69,8 @@ fn harm_in(events: &[Event]) -> Option<Harm> {
 
 /// The lessons without load. `choices` tests the others.
 fn small_lessons() -> impl Iterator<Item = &'static str> {
-    let names = CourseUnit::all().filter(|it| !it.path.is_empty()).map(|it| it.name);
+    let names =
+        CourseUnit::all().filter(|it| !it.path.is_empty() && !it.is_exercise).map(|it| it.name);
     names.filter(|name| !Scenario::named(name).expect(name).script().contains("load on"))
 }
 

@@ -10,10 +10,10 @@ use shardscope_sim::view::{
     Interruption, MarkedEvent, MessageDiagram, OperationsView, ScenarioView, View,
 };
 use shardscope_sim::{
-    Article, Challenge, Check, CommandReference, Commentary, CourseUnit, Key, Load, NodeId,
-    OPENRAFT_VERSION, Options, Question, Reading, Recording, ReplayPlan, SOURCE_DIGEST, Scenario,
-    SceneDetails, Script, ScriptFile, SeekPlan, Session, ShardId, Simulation, TestAssertions,
-    VERSION,
+    Article, CommandReference, Commentary, CourseUnit, Futures, Homework, Key, Load, Marks, NodeId,
+    OPENRAFT_VERSION, Options, Outcome, Question, Reading, Recording, ReplayPlan, SOURCE_DIGEST,
+    Scenario, SceneDetails, Script, ScriptFile, SeekPlan, Session, ShardId, Simulation, StoredLog,
+    TestAssertions, VERSION, Verdict, WithRule,
 };
 use wasm_bindgen::prelude::*;
 use web_sys::WorkerGlobalScope;
@@ -83,7 +83,6 @@ impl Host for Engine {
             // `Session::new` refuses an unknown name.
             options = Scenario::named(&name)
                 .map(|it| it.options(seed))
-                .or_else(|| Some(Challenge::named(&name)?.options(seed)))
                 .unwrap_or(Options { scenario: name, ..options });
         }
         if let Some(shards) = start.shards {
@@ -108,9 +107,17 @@ impl Host for Engine {
         Scenario::of(self.simulation().options()).map(|it| it.setup_script()).unwrap_or_default()
     }
 
-    fn check_lesson(options: &Options) -> Result<(), CallError> {
-        let article = Scenario::of(options).map(|it| Article::play(&it, options.seed));
-        article.filter(|it| !it.mistake.is_empty()).map_or(Ok(()), |it| Err(it.mistake.into()))
+    fn check_lesson(text: &str, seed: u64) -> Result<(), CallError> {
+        let mistake = Article::play(&Scenario::parse(text)?, seed).mistake;
+        if mistake.is_empty() { Ok(()) } else { Err(mistake.into()) }
+    }
+}
+
+/// Without claims, it judges the goals of the run.
+fn judge(claims: &[String], futures: &mut Futures<'_>) -> Result<Verdict, String> {
+    match &claims.iter().map(String::as_str).collect::<Vec<_>>()[..] {
+        [] => Verdict::of_goals(futures),
+        claims => Verdict::of_claims(claims, futures),
     }
 }
 
@@ -122,11 +129,6 @@ shardscope_engine::declare_calls! {
         fn hasPhases(&mut self) -> bool {
             let options = self.simulation().options();
             options.scenario.is_empty() && options.supports_phases()
-        }
-
-        /// The script that leads to the first view of a challenge; `null` for other runs.
-        fn challengeOpening(&mut self) -> Option<String> {
-            Challenge::named(&self.simulation().options().scenario).map(Challenge::opening)
         }
 
         /// Replaces the run by the four phases under another load, with the same seed.
@@ -157,12 +159,36 @@ shardscope_engine::declare_calls! {
             self.simulation().recent_keys()
         }
 
-        /// Runs one check of the run's challenge; `null` after the last one. The caller restores the memory afterwards.
-        fn checkChallenge(&mut self, index: usize) -> Option<Check> {
-            match Challenge::named(&self.simulation().options().scenario) {
-                Some(challenge) => challenge.check(index, &mut self.0)?,
-                None => None,
-            }
+        /// Judges claims about this moment, or without claims the goals of the run, from the trials so far.
+        fn judge(&mut self, claims: Vec<String>, trials: Vec<(String, Outcome)>) -> Verdict {
+            judge(&claims, &mut Futures::with_outcomes(self.simulation(), trials))?
+        }
+
+        /// Runs the next trial that `judge` needs; `null` if there is none. The caller restores the memory afterwards.
+        fn runTrial(&mut self, claims: Vec<String>, trials: Vec<(String, Outcome)>) -> Option<(String, Outcome)> {
+            let mut futures = Futures::with_outcomes(self.simulation(), trials);
+            judge(&claims, &mut futures)?;
+            futures.into_wanted().map(|trial| trial.run(self.0.simulation_mut()))
+        }
+
+        /// Refuses a command that the run's exercise does not allow.
+        fn checkMove(&mut self, command: Command) -> () {
+            self.simulation().check_move(&command)?;
+        }
+
+        /// Repeats the reader's moves with the rule that the exercise lacks.
+        fn withRule(&mut self) -> WithRule {
+            self.simulation().with_rule()?
+        }
+
+        /// The logs of a cluster whose futures can be searched.
+        fn smallClusterLogs(&mut self) -> Vec<StoredLog> {
+            self.simulation().small_cluster_logs()?
+        }
+
+        /// The file of the run's lesson.
+        fn lessonFile(&mut self) -> String {
+            Scenario::of(self.simulation().options()).map(|it| it.shared_text().into()).unwrap_or_default()
         }
 
         /// Plays the run's lesson; `null` if it has no article. The caller restores the memory afterwards.
@@ -171,11 +197,15 @@ shardscope_engine::declare_calls! {
             Scenario::of(options).and_then(|it| Article::of(&it, options.seed))
         }
 
-        /// Replaces the run by the first or the second one of its lesson.
-        fn startLessonRun(&mut self, run: usize) -> () {
-            let options = self.simulation().options();
-            let scenario = Scenario::of(options).and_then(|it| it.with_run(run));
-            self.0 = Session::new(&scenario.ok_or("this run has no such lesson")?.options(options.seed))?;
+        /// Replaces the run by another one of its lesson, with this seed. It repeats the attempt, unless that is empty.
+        fn startLessonRun(&mut self, run: usize, seed: String, attempt: String) -> () {
+            let scenario = Scenario::of(self.simulation().options()).and_then(|it| it.with_run(run));
+            let options = scenario.ok_or("this run has no such lesson")?.options(read_seed(&seed)?);
+            // An attempt that no longer fits its exercise must not keep the reader from a new one.
+            self.0 = match Some(attempt).filter(|it| !it.is_empty()).map(|it| Simulation::after_attempt(&options, &it)) {
+                Some(Ok(run)) => Session::open(&run.recording())?,
+                _ => Session::new(&options)?,
+            };
         }
 
         /// How long a node of this shard must wait before it times out, so that no lease of a lost leader refuses it.
@@ -305,7 +335,7 @@ shardscope_engine::declare_calls! {
             Script::reference().to_vec()
         }
 
-        /// The lessons, the four phases and the challenges, in the order of the course.
+        /// The lessons, the four phases and the exercises, in the order of the course.
         fn course() -> Vec<CourseUnit> {
             CourseUnit::all().collect()
         }
@@ -329,6 +359,27 @@ shardscope_engine::declare_calls! {
         /// The name of the scenario of a saved, a shared or a recorded run; '' if it has none.
         fn scenarioOf(recording: String) -> String {
             Session::from_text(&recording).map_or(String::new(), |it| it.0.run().simulation().options().scenario.clone())
+        }
+
+        /// A script as it is, or a lesson as others get it: a homework without its solutions.
+        fn withoutSolutions(text: String) -> String {
+            Scenario::parse(&text).map_or(text.clone(), |it| it.shared_text().into())
+        }
+
+        /// The seed of a student's variant.
+        fn seedOfName(name: String) -> String {
+            Homework::seed_of(&name).to_string()
+        }
+
+        /// Marks a submission against a teacher's file. With a reason, it gives the row of a broken one instead.
+        fn mark(file: String, source: String, json: String, reason: String) -> Marks {
+            let homework = Homework::parse(&file)?;
+            if reason.is_empty() { homework.mark(&source, &json) } else { homework.broken(&source, &reason) }
+        }
+
+        /// These rows as a table with a head, and as a CSV file.
+        fn markTable(file: String, rows: Vec<Marks>) -> (Vec<Marks>, String) {
+            Homework::parse(&file)?.table(rows)
         }
 
         /// The versions of ShardScope and OpenRaft.

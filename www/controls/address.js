@@ -79,7 +79,7 @@ export class Address {
     for (const name of without) search.delete(name);
     const [query = '', start = ''] = addressOf(state, search.size ? `?${search}` : '').split('#');
     const hasName =
-      run?.isUnchanged && run.startOptions?.script === '' && !run.bookmark.reader.testedAt;
+      run?.isUnchanged && run.startOptions?.script === '';
     const fragment = hasName
       ? `${start || 'phases'}&${describeBookmark(run.bookmark)}&v=${state.versions?.engine}`
       : await pack(await this.session.sharedText(run));

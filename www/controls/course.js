@@ -116,12 +116,13 @@ export class Course {
 const idOf = ({ name }) => name || PHASES;
 
 /**
- * A lesson is complete at its last stop.
+ * A lesson is complete at its last stop, and an exercise once it is solved. A homework is complete at its end.
  * @param {State} state
  */
 function isComplete(state) {
-  const { article, commentary, verdict, view } = state;
-  if (commentary?.challenge) return Boolean(verdict?.isCurrent && verdict.result === 'passed');
+  const { article, verdict, view } = state;
+  if (article?.homework) return state.commentary?.lesson?.run === article.runs.length - 1;
+  if (article?.sections.some(({ goal }) => goal)) return Boolean(verdict?.isSolved);
   if (!article) return view?.phase.completed === 4;
   return placeOf(state) >= article.sections.findLastIndex(({ stop }) => stop);
 }

@@ -46,19 +46,20 @@ export class Dialogs {
     buttonById('digest').addEventListener('click', () =>
       this.#open(({ share }) => share.copyDigest()),
     );
-    const openFile = (/** @type {File | undefined} */ file) => {
-      if (file) this.#open(({ files }) => files.open(file));
+    const openFile = (/** @type {FileList | null | undefined} */ list) => {
+      const all = [...(list ?? [])];
+      if (all.length > 0) this.#open(({ files }) => files.open(all));
     };
     const input = /** @type {HTMLInputElement} */ (byId('open-file'));
     input.addEventListener('change', () => {
-      openFile(input.files?.[0]);
+      openFile(input.files);
       // So that the same file can be chosen again.
       input.value = '';
     });
     addEventListener('dragover', (event) => event.preventDefault());
     addEventListener('drop', (event) => {
       event.preventDefault();
-      openFile(event.dataTransfer?.files[0]);
+      openFile(event.dataTransfer?.files);
     });
   }
 

@@ -5,7 +5,7 @@ import { buttonById, byId } from '../dom.js';
 import { ReplayWorkers } from '../engine/replays.js';
 import { sentenceOf } from '../format.js';
 import { readText } from '../text-file.js';
-import { pack } from './links.js';
+import { HAND_IN, pack } from './links.js';
 import { pictureOf } from './pictures.js';
 import { openScript } from './script-links.js';
 import { offerVersion } from './versions.js';
@@ -30,9 +30,10 @@ const REVOKE_MS = 60_000;
  * @param {Store} store
  * @param {Session} session
  * @param {import('./captions.js').CaptionSteps} captions
+ * @param {import('./marking.js').Marking} marking
  * @param {(() => Promise<TestAssertions>) | null} chooseAssertions `null` if there is no Rust test to copy
  */
-export function wireFiles(store, session, captions, chooseAssertions) {
+export function wireFiles(store, session, captions, marking, chooseAssertions) {
   const dialog = byId('share-dialog');
   const input = /** @type {HTMLInputElement} */ (byId('open-file'));
   const span = /** @type {HTMLSelectElement} */ (byId('export-span'));
@@ -40,15 +41,19 @@ export function wireFiles(store, session, captions, chooseAssertions) {
     const ms = Math.round((store.state.view?.timeNs ?? 0) / 1e6);
     save(new Blob([content]), `shardscope-${store.state.view?.seed}-${ms}ms${name}`);
   };
-  const open = async (/** @type {File} */ file) => {
+  const open = async (/** @type {File[]} */ all) => {
     dialog.hidePopover();
+    const [file] = all;
+    if (!file || all.length > 1 || marking.dialog.open) return marking.add(all);
     try {
       const text = await readText(file);
+      if (text.includes(HAND_IN) && !text.includes('```')) return await marking.add(all);
       if (!text.trim()) throw new Error(`${file.name} is empty.`);
       if (text.includes('\ufffd'))
         throw new Error(`${file.name} is not UTF-8 text: save it as UTF-8.`);
       if (!/^\s*[[{]/.test(text)) await openScript(session, text);
       else offerVersion(store, await session.openRecording(text), `#${await pack(text)}`);
+      if (store.state.article?.homework && !/^\s*[[{]/.test(text)) marking.use({ name: file.name, text });
       store.set({ notice: `Opened ${file.name}` });
     } catch (error) {
       store.set({ problem: sentenceOf(error) });

@@ -55,7 +55,7 @@ export function createGallery(store, session, history, course) {
     if (scenarios.length === 0) scenarios = [FOUR_PHASES, ...(await session.query('scenarios'))];
     const { scenario: shown } = store.state.view ?? {};
     // A script with a title has no name.
-    const current = shown ? shown.name || null : (store.state.commentary?.challenge?.name ?? '');
+    const current = shown ? shown.name || null : '';
     const groups = GROUPS.map(([title, isIn]) => {
       const group = scenarios.filter(isIn);
       const card = (/** @type {Scenario} */ scenario) =>
@@ -67,7 +67,7 @@ export function createGallery(store, session, history, course) {
       course?.open();
     };
     const ways = html`<p class="row ways">
-      <button type="button" @click=${openCourse}>Lessons and challenges: the course</button>
+      <button type="button" @click=${openCourse}>Lessons and exercises: the course</button>
       <a id="scenario=classroom" href="${PREFIX}classroom" @click=${follow}>The classroom: stage your own run</a>
     </p>`;
     const key = html`<p class="soft gallery-key">In the pictures, time runs to the right and keys from top to bottom, with the node that leads them. <b class="bad">Red</b> keys are unavailable for writes.</p>`;

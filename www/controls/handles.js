@@ -48,18 +48,19 @@ export class Handles {
   update(state) {
     const [{ view, sceneDetails }, { geometry, handles }] = [state, this.scene];
     const isOpen = hasClassroomTools(state);
-    const seen = [isOpen ? view : JSON.stringify(sceneDetails?.sides), geometry, isOpen];
+    const seen = [isOpen ? view : JSON.stringify(sceneDetails?.sides), geometry, isOpen, state.commands];
     if (!view || !geometry || !sceneDetails || seen.every((it, i) => it === this.seen[i])) return;
     this.seen = seen;
     const sides = sidesOf(view, sceneDetails);
     const { order } = geometry.size;
-    const gaps = order.slice(1).map((right, i) => {
+    const [hasWalls, hasTimers] = ['separate', 'elect'].map((it) => state.commands.includes(it));
+    const gaps = order.slice(1, hasWalls ? undefined : 0).map((right, i) => {
       const left = order[i] ?? 0;
       const hasWall = !sides.some((side) => side.includes(left) && side.includes(right));
       return this.#drawGap(left, right, hasWall, isOpen, geometry);
     });
     const hadFocus = handles.contains(document.activeElement);
-    renderSvg([gaps, isOpen ? this.#drawTimers(view, geometry) : nothing], handles);
+    renderSvg([gaps, isOpen && hasTimers ? this.#drawTimers(view, geometry) : nothing], handles);
     // A node that has won has no timer, and the keyboard must not lose its place.
     if (hadFocus && !handles.contains(document.activeElement)) byId('next').focus();
   }

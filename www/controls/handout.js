@@ -76,7 +76,7 @@ ${head}<style>${STYLE}</style></head>
 function sectionsOf({ id, text, details, phase }, before, phases) {
   const [heading = '', body = ''] = [text, details].map((it) => it.replaceAll('**', ''));
   const paragraph = { tag: 'p', link: '', start: 0, children: [body] };
-  const plain = { run: 0, body: [], stop: null, question: null };
+  const plain = { run: 0, body: [], stop: null, question: null, task: null, goal: null };
   const stop = { id, atNs: 0, spans: [], deviation: null };
   const title = { ...plain, heading: [`Phase ${phase}: ${phases[phase - 1]}`] };
   const section = { ...plain, heading: [heading], body: [paragraph], stop };
@@ -102,9 +102,17 @@ async function takePicture(store) {
  * @param {string} picture
  * @param {string} page
  */
-function drawSection({ heading, body, question }, id, picture, page) {
+function drawSection({ heading, body, question, task, goal }, id, picture, page) {
   const hasHeading = heading.length > 0;
-  return html`<section id=${hasHeading ? id : nothing} class=${picture ? 'stop' : nothing}>${hasHeading ? html`<h3>${drawProse(heading, page)}</h3>` : nothing}${picture ? html`<img alt="The cluster: ${textOf(heading)}" src=${picture}>` : nothing}${drawProse(body, page)}</section>${question ? drawQuestion(question) : nothing}`;
+  return html`<section id=${hasHeading ? id : nothing} class=${picture ? 'stop' : nothing}>${hasHeading ? html`<h3>${drawProse(heading, page)}</h3>` : nothing}${picture ? html`<img alt="The cluster: ${textOf(heading)}" src=${picture}>` : nothing}${drawProse(body, page)}</section>${question ? drawQuestion(question) : nothing}${task ? drawList(task.text, task.answers) : nothing}${goal ? drawList('Your goal', goal.items) : nothing}`;
+}
+
+/**
+ * @param {string} title
+ * @param {string[]} items
+ */
+function drawList(title, items) {
+  return html`<div class="ask"><p><b>${title}</b></p><ul>${items.map((it) => html`<li>${it}</li>`)}</ul></div>`;
 }
 
 /** @param {ArticleQuestion} question */

@@ -5,11 +5,13 @@ import { byId } from '../dom.js';
 import { html, nothing, render } from '../vendor/lit-html.js';
 import { ENDING, FIRST_VIEW, headlineOf } from '../view/headline.js';
 import { placeOf, showsText } from '../view/lesson.js';
-import { FIRST_CHALLENGE, isClassroom, nextUnitOf } from '../view/next-action.js';
+import { isClassroom, nextUnitOf } from '../view/next-action.js';
 
 /** @import { Session } from '../session.js' */
 /** @import { State } from '../types.d.ts' */
 /** @import { Address } from './address.js' */
+
+const FIRST_CHALLENGE = 'challenge-throughput';
 
 export class LessonLine {
   /**
@@ -89,8 +91,10 @@ export class LessonLine {
   }
 
   /** @param {State} state */
-  #drawTry({ commentary }) {
+  #drawTry({ commentary, article }) {
     const { lesson, hasClassroomTools } = commentary ?? {};
+    const isTask = article?.homework || article?.sections.some((it) => it.run === lesson?.run && it.goal);
+    if (lesson?.isTurn || (isTask && lesson?.isFollowed)) return nothing;
     if (!lesson || (lesson.isFollowed && !hasClassroomTools)) return nothing;
     return lesson.isFollowed
       ? html`<button type="button" class="link" title="Stop the lesson here, and go on by hand" @click=${() => this.session.takeOver()}>Try it yourself</button>`

@@ -1,4 +1,4 @@
-// Moves through a lesson: to a section, to the other run, and past a question.
+// Moves through a lesson: to a section, to another run, and past a question.
 
 import { byId } from '../dom.js';
 import { foldOf, isAsking, placeOf, showsText, stepOf } from '../view/lesson.js';
@@ -14,8 +14,10 @@ export class LessonSteps {
   /**
    * @param {Store} store
    * @param {Session} session
+   * @param {import('./homework.js').Homework} homework
    */
-  constructor(store, session) {
+  constructor(store, session, homework) {
+    this.homework = homework;
     this.store = store;
     this.session = session;
     /** The last section at which the run followed the lesson; -1 if there was none. */
@@ -47,6 +49,23 @@ export class LessonSteps {
     return step < 0 ? undefined : this.show(step, by > 0);
   }
 
+  /** Goes to the first stop of the next run, or after the last run to the hand-in. */
+  goOn() {
+    const { article, commentary } = this.store.state;
+    const run = commentary?.lesson?.run ?? 0;
+    const next = article?.sections.findIndex((it) => it.stop && it.run > run) ?? -1;
+    if (next >= 0) return this.show(next, false);
+    return document.querySelector('#student, #hand-in')?.scrollIntoView({ block: 'center' });
+  }
+
+  /** Drops the reader's moves in the exercise of this run. */
+  startAgain() {
+    const { article, commentary } = this.store.state;
+    const run = commentary?.lesson?.run ?? 0;
+    const last = article?.sections.findLast((it) => it.stop && it.run === run)?.stop;
+    return this.session.startLessonRun(run, last?.atNs ?? 0);
+  }
+
   /** Returns to the lesson after commands of the reader's own. */
   resume() {
     const { article, commentary } = this.store.state;
@@ -69,10 +88,15 @@ export class LessonSteps {
     );
     const target = stops?.findLast(({ i }) => i <= index) ?? stops?.[0];
     if (!target) return;
+    const { run: shown, isTurn } = commentary?.lesson ?? {};
+    // A click on the text must not drop the reader's moves.
+    if (target.run === shown && isTurn && !saved?.isUnchanged) return;
+    const attempt = target.run === shown ? '' : this.homework.attemptIn(target.run);
+    if (attempt) return void (await session.startLessonRun(target.run, target.atNs, attempt));
     const before = stops?.findLast(({ i, run }) => i < target.i && run === target.run);
     const glides = plays && target.i === index && !(reducedMotion || still);
     const fromNs = (glides ? before : undefined)?.atNs ?? target.atNs;
-    if (target.run !== commentary?.lesson?.run || !saved?.isUnchanged)
+    if (target.run !== shown || !saved?.isUnchanged)
       await session.startLessonRun(target.run, fromNs);
     else await session.seek(fromNs, true);
     store.set({ section: index });

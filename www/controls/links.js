@@ -4,12 +4,14 @@
 
 /** @import { Bookmark, Opening, SeekTarget } from '../types.d.ts' */
 
+/** What precedes the deflated JSON of a student's submission. */
+export const HAND_IN = '#hand-in=';
 /** The maximum length of a link. A recording of commands is far shorter. */
 const HASH_MAX = 200_000;
 /** The longest recording that the engine reads. A short link may inflate to more. */
 const RECORDING_MAX = 16 << 20;
 /** Any fragment that does not match this begins with a recording. */
-const WITHOUT_RECORDING = /^#(phases(&|$)|(scenario|script|steps|at)=.)/;
+const WITHOUT_RECORDING = /^#(phases(&|$)|(scenario|script|steps|at|hand-in)=.)/;
 /** The parameter for each field of a bookmark, in a link that has only the name of its run. */
 const TEXTS = /** @type {const} */ ({ selection: 'on', sentence: 'sentence', answers: 'answers' });
 const NUMBERS = /** @type {const} */ ({

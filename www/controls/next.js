@@ -59,6 +59,7 @@ export class Next {
     if (action.skips) return session.skipSentence();
     if (action.steps) return this.captions.move(1);
     if (action.resumes) return this.captions.lesson?.resume();
+    if (action.goesOn) return this.captions.lesson?.goOn();
     if (calls) return session[calls]();
     if (action.plays) return session.toggle();
     if (action.answers) return session.playToAnswer();

@@ -48,7 +48,7 @@ export class OwnGallery {
    * @param {number} at
    */
   async #drawCard({ title, script }, at) {
-    const hash = await scriptHash(script);
+    const hash = await scriptHash(this.session, script);
     // A script with a mistake still gets its card, so that it can be changed.
     const caption = await this.session.query('firstCaption', script).catch(() => '');
     const isCurrent = hash === `#script=${this.store.state.startOptions?.script}`;

@@ -34,7 +34,7 @@ export function wireScriptActions(store, session) {
     store.set({ notice: 'Saved: you will find it under Scenarios' });
   };
   const linkToScript = async () => {
-    const link = new URL(await scriptHash(await complete()), location.href);
+    const link = new URL(await scriptHash(session, await complete()), location.href);
     const seed = new URLSearchParams(link.search).get('seed');
     link.search = seed ? `?seed=${seed}` : '';
     return link.href;

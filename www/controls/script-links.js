@@ -1,6 +1,7 @@
 // Scripts in URLs: `#script=…` holds the deflated text, and `?script=URL` names a file. Only the engine's own parser
 // reads a script; it is never evaluated as code.
 
+import { isOwnApplication } from '../engine/embedded.js';
 import { showScript } from './editor.js';
 import { pack, unpack } from './links.js';
 
@@ -14,10 +15,21 @@ const FETCH_MS = 15_000;
 
 /**
  * The fragment of a link to a script.
+ * @param {Session} session
  * @param {string} script
  */
-export async function scriptHash(script) {
-  return `#script=${await pack(script)}`;
+export async function scriptHash(session, script) {
+  return `#script=${await packShared(session, script)}`;
+}
+
+/**
+ * No address has the solutions of a homework.
+ * @param {Session} session
+ * @param {string} script
+ */
+async function packShared(session, script) {
+  const isLesson = script.includes('```') && !isOwnApplication();
+  return pack(isLesson ? await session.query('withoutSolutions', script) : script);
 }
 
 /**
@@ -31,7 +43,7 @@ export async function scriptHash(script) {
 export async function openScript(session, script, file = '', options = {}) {
   if (script.length > SCRIPT_MAX) throw new Error('This script is too long: the limit is 100 KB.');
   showScript(script);
-  await session.startScript(script, file ? `?${file}` : await pack(script), options);
+  await session.startScript(script, file ? `?${file}` : await packShared(session, script), options);
 }
 
 /**

@@ -46,7 +46,6 @@ export class Tools {
     this.root.toggleAttribute('hidden', all.length === 0 || dragged !== null);
     const keepsLoad =
       !commentary ||
-      commentary.challenge !== null ||
       view.scenario !== null ||
       !['shard', 'client'].includes(selection.kind);
     this.load.toggleAttribute('hidden', keepsLoad);

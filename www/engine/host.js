@@ -2,7 +2,6 @@
 // derives the types of client.js from both. Used by worker.js.
 
 import { clock } from '../format.js';
-import { ChallengeTest } from './challenge.js';
 import { send } from './messages.js';
 import { loadEngine } from './module.js';
 import { Player } from './player.js';
@@ -11,7 +10,7 @@ import { Run } from './run.js';
 import { required } from './source.js';
 import { NO_STOPS } from './stops.js';
 
-/** @import { Command, Load, Moment, Opening, PlaybackEnd, SeekTarget, Report } from '../types.d.ts' */
+/** @import { Command, Load, Opening, PlaybackEnd, SeekTarget, Report, Trial } from '../types.d.ts' */
 /** @import { EngineSource } from './module.js' */
 
 /** The methods that the page calls directly, by the part of a source that has them. None of them changes the run. */
@@ -52,7 +51,7 @@ export const QUERIES = /** @type {const} */ ({
     'summary',
     'summaryWithSeed',
   ],
-  wasm: ['course', 'currentLoad', 'recentKeys', 'rustTest', 'startingLogs', 'testAssertions'],
+  wasm: ['course', 'currentLoad', 'lessonFile', 'mark', 'markTable', 'seedOfName', 'smallClusterLogs', 'withoutSolutions', 'recentKeys', 'rustTest', 'startingLogs', 'testAssertions'],
 });
 
 export class EngineHost {
@@ -87,14 +86,17 @@ export class EngineHost {
   }
 
   /**
-   * Starts the first or the second run of this lesson.
-   * @param {number} run
+   * Starts a run of this lesson.
+   * @param {number} index
    * @param {number} atNs
+   * @param {string} attempt the reader's earlier moves in its exercise, or ''
+   * @param {string} seed
    */
-  startLessonRun(run, atNs) {
-    const { article } = this.#now.run;
-    this.#begin(() => this.#engine.startLessonRun(run), article);
-    return this.#goTo({ at: { to: 'time', at: atNs } });
+  startLessonRun(index, atNs, attempt, seed) {
+    const before = this.#now.run;
+    const article = seed === before.seed ? before.article : null;
+    const { run } = this.#begin(() => this.#engine.startLessonRun(index, seed, attempt), article);
+    return this.#goTo({ at: run.position.headNs > 0 ? run.playback.head(null) : { to: 'time', at: atNs } });
   }
 
   /** @param {string} name */
@@ -125,35 +127,32 @@ export class EngineHost {
     return reporter.reportBranch();
   }
 
-  /** Tests the end of this branch against the goal of its challenge. */
-  async testChallenge() {
-    const { run, reporter } = this.#now;
-    await run.test?.leave();
-    await this.#test(null, () => send({ type: 'seeking', timeNs: 0, report: reporter.report() }));
-    return reporter.reportBranch();
+  /**
+   * Judges claims about this moment, or without claims the goals of the run. Then runs the next trial that this needs.
+   * @param {string[]} claims
+   * @param {Trial[]} trials those so far
+   * @param {boolean} runsTrial
+   */
+  judge(claims, trials, runsTrial) {
+    const verdict = this.#engine.judge(claims, trials);
+    const needsTrial = runsTrial && verdict.checks.some(({ holds }) => holds === null);
+    const runTrial = () => this.#engine.runTrial(claims, trials);
+    return { verdict, trial: needsTrial ? this.#now.run.inCopy(runTrial) : null };
+  }
+
+  /** Repeats the reader's moves with the rule that the exercise lacks. */
+  withRule() {
+    return this.#now.run.inCopy(() => this.#engine.withRule());
   }
 
   /**
-   * @param {Moment | null} at `null` for the end of the branch
-   * @param {() => void} showProgress
+   * Runs a script from here to its end.
+   * @param {string} text
    */
-  async #test(at, showProgress) {
-    const { run } = this.#now;
-    await run.seek(at ? { to: 'moment', at } : run.playback.head(null));
-    run.test = new ChallengeTest(run, this.#engine);
-    try {
-      await run.test.check(showProgress);
-    } catch (error) {
-      [run.test, run.reading.test] = [null, null];
-      throw error;
-    }
-  }
-
-  /** Returns from the crash that a test has shown to the reader's own cluster. */
-  async leaveTest() {
-    const { run, reporter } = this.#now;
-    await run.test?.leave();
-    return reporter.reportBranch();
+  async finishScript(text) {
+    await this.runScript(text, false);
+    this.#now.run.finishScript();
+    return this.#now.reporter.reportBranch();
   }
 
   /**
@@ -162,10 +161,6 @@ export class EngineHost {
    */
   async #goTo({ at, reader = {} }) {
     const { run, reporter } = this.#now;
-    if (reader.testedAt && run.commentary()?.challenge) {
-      await this.#test(reader.testedAt, () => {});
-      if (!reader.isInTest) await run.test?.leave();
-    }
     const target = at ?? run.firstStop();
     if (target) await run.seek(target);
     run.reading.waitingSinceNs = reader.waitingSinceNs ?? null;
@@ -370,6 +365,7 @@ export class EngineHost {
   async submit(command) {
     const { run, reporter } = this.#now;
     await run.catchUp();
+    if (run.article) this.#engine.checkMove(command);
     const opensBranch = run.position.isInPast;
     // The rest of a lesson's script may not fit the cluster any more.
     const endsLesson = run.commentary()?.lesson?.isFollowed && run.position.isRunningScript;

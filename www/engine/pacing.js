@@ -4,7 +4,7 @@
 import { nodeAtEnd } from '../selection.js';
 import { flightsOf } from '../view/flights.js';
 import { captionsOf, identityOf, isCatchingUp, TIMING_OUT_PERMILLE } from '../view/headline.js';
-import { showsText, stretchOf } from '../view/lesson.js';
+import { isBuilding, showsText, stretchOf } from '../view/lesson.js';
 
 /** @import { State, View } from '../types.d.ts' */
 
@@ -37,7 +37,7 @@ const [IDLE_SPEED, WAITING_SPEED, SCENARIO_SPEED] = [0.02, 2, 8];
 const BETWEEN_MESSAGES_SPEED = 0.06;
 /** The highest speed while an election timer runs out. */
 const TIMER_SPEED = 1.2;
-/** The speed of a change in a challenge: a move takes about half a second. */
+/** The speed of a change in an exercise: a move takes about half a second. */
 const BUILDING_SPEED = 0.25;
 /** While nothing happens, the speed doubles after each of these intervals. */
 const DOUBLE_S = 0.25;
@@ -75,9 +75,9 @@ export class Pacing {
     this.wasPlaying &&= !state.isServing;
     if (state.isServing && view) return isQuiet(view) ? BETWEEN_MESSAGES_SPEED : FOLLOWED_SPEED;
     if (state.chosenSpeed > 0 || !view) return state.chosenSpeed || FOLLOWED_SPEED;
-    // In a challenge, the reader already knows the steps of a move, and wants its result.
-    if (state.commentary?.challenge && willPause)
-      return state.commentary.owesAnswer ? BUILDING_SPEED : WAITING_SPEED;
+    // In an exercise, the reader already knows the steps of a move, and wants its result.
+    if (isBuilding(state) && willPause)
+      return state.commentary?.owesAnswer ? BUILDING_SPEED : WAITING_SPEED;
     if (runId !== this.runId) Object.assign(this, new Pacing(), { runId });
     const headline = captionsOf(state).at(-1);
     const stretch = stretchOf(state);

@@ -7,7 +7,7 @@ import { engineSource } from './download.js';
 /** @import { Call, ChangedReplay, Countermeasure, DecisionSearch, MeasuredReplay, Prevention, SeekTarget, Question, Replay, ReplayFrom, ReplayRequest } from '../types.d.ts' */
 
 /** A worker for each core, because the page and its run need little time. */
-const WORKERS = Math.max(1, Math.min(4, navigator.hardwareConcurrency || 2));
+export const WORKERS = Math.max(1, Math.min(4, navigator.hardwareConcurrency || 2));
 /** How many replays from the same moment a worker runs in one batch, to amortize the seek to that moment. */
 const BATCH = 4;
 

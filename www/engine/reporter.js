@@ -78,7 +78,7 @@ export class Reporter {
       commandCount: run.position.commands,
       scriptError,
       bookmark: run.bookmark(),
-      ...(isProgress ? {} : { saved: run.save(), verdict: run.test?.verdict() ?? null }),
+      ...(isProgress ? {} : { saved: run.save() }),
     };
   }
 }

@@ -60,7 +60,7 @@ export class Run {
     /** @type {Commentary | null} */
     this.cachedCommentary = null;
     /** @type {Reading} */
-    this.reading = { waitingSinceNs: null, test: null };
+    this.reading = { waitingSinceNs: null };
     this.seed = this.view().seed;
     /** The recording up to the last command, to reproduce a panic. It includes a command that is being applied. */
     this.recording = wasm?.engine.recording(false) ?? '';
@@ -68,11 +68,6 @@ export class Run {
     /** When the page's own first script ends; `null` if the run has none. */
     /** @type {number | null} */
     this.openingEndNs = null;
-    /** The last test of a challenge. */
-    /** @type {import('./challenge.js').ChallengeTest | null} */
-    this.test = null;
-    /** @type {import('../types.d.ts').State['saved']} */
-    this.saved = null;
     this.isSeeking = false;
     this.isCancelled = false;
     /** The moment of the keyframe `REPLAY_ORIGIN`. */
@@ -104,17 +99,11 @@ export class Run {
     return this.playback.branches().find(({ current }) => current)?.id ?? 0;
   }
 
-  /** Whether the run is on the branch of a test, and not on one of the reader's. */
-  get isInTest() {
-    return typeof this.test?.ownBranch === 'number';
-  }
-
   /** The reader's branches as text; `null` for a film. */
   save() {
-    if (this.isInTest || !this.source.simulator) return this.saved;
+    if (!this.source.simulator) return null;
     const [text, isUnchanged] = this.source.simulator.save();
-    this.saved = { text, isUnchanged };
-    return this.saved;
+    return { text, isUnchanged };
   }
 
   /**
@@ -122,25 +111,20 @@ export class Run {
    * @returns {Bookmark}
    */
   bookmark() {
-    const { test, isInTest, openingEndNs } = this;
+    const { openingEndNs } = this;
     const { waitingSinceNs } = this.reading;
-    const testedAt = test?.isCurrent ? test.at : null;
     const ofPage = { selection: null, sentence: null, cutKey: null };
     const ofLesson = { answers: null, guess: null, section: null };
     return {
       at: this.moment,
-      reader: { ...ofPage, ...ofLesson, waitingSinceNs, openingEndNs, testedAt, isInTest },
+      reader: { ...ofPage, ...ofLesson, waitingSinceNs, openingEndNs },
     };
   }
 
   view() {
     const { wasm } = this.source;
     if (wasm && !this.cachedView)
-      [this.cachedView, this.cachedCommentary] = wasm.engine.narratedView(this.showsLogs, {
-        ...this.reading,
-        // Another branch can have the same moment, but it has not been tested.
-        test: this.test?.isCurrent ? this.reading.test : null,
-      });
+      [this.cachedView, this.cachedCommentary] = wasm.engine.narratedView(this.showsLogs, this.reading);
     this.cachedView ??= this.playback.view(this.showsLogs);
     return this.cachedView;
   }
@@ -191,13 +175,6 @@ export class Run {
     this.reading.waitingSinceNs = sinceNs;
     if (Math.floor(at / SERVED_APART_NS) > Math.floor(timeNs / SERVED_APART_NS))
       this.keyframing?.takeIfDue(false, 0);
-  }
-
-  /** @param {{ hasPassed: boolean | null, text: string }} result of a test, as the headline of this moment */
-  showTest(result) {
-    const { digest, timeNs } = this.view();
-    this.reading.test = { ...result, digest, timeNs };
-    this.cachedView = null;
   }
 
   /**
@@ -261,23 +238,28 @@ export class Run {
     this.lastCommandMs = performance.now();
   }
 
-  /** Runs to the first view: after phase 1 or the opening of a challenge, or else after the first elections of several shards. */
+  /** Runs to the first view: after phase 1, or else after the first elections of several shards. */
   showFirstView() {
     const forever = Number.POSITIVE_INFINITY;
     const { engine } = this.source.wasm ?? {};
-    const opening = engine?.hasPhases() ? 'phase 1' : engine?.challengeOpening();
-    if (!engine || !opening) {
+    if (!engine?.hasPhases()) {
       const { scenario, shards } = this.view();
       if (!scenario && shards.length > 1)
         this.advance({ to: 'time', at: FIRST_LEADERS_NS }, NO_STOPS, forever);
       return;
     }
-    engine.runScript(opening);
-    this.advance({ to: 'time', at: END_NS }, { ...NO_STOPS, atFindings: true }, forever);
+    engine.runScript('phase 1');
+    this.finishScript();
     this.openingEndNs = this.position.timeNs;
     this.advance({ to: 'time', at: this.position.timeNs + FIGURES_NS }, NO_STOPS, forever);
     this.cachedView = null;
     this.keyframing?.take();
+  }
+
+  /** Advances to the end of the script, or to a violation. */
+  finishScript() {
+    const stops = { ...NO_STOPS, atFindings: true };
+    this.advance({ to: 'time', at: END_NS }, stops, Number.POSITIVE_INFINITY);
   }
 
   /**

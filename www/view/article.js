@@ -1,10 +1,14 @@
-// The text of a lesson beside the stage, with its questions. Where there is no room for the text, the question stands
+// The text of a lesson beside the stage, with its questions and goals. Where there is no room for the text, the question stands
 // below the headline.
 
+import { turnOf } from '../controls/exercise.js';
+import { tasksOf } from '../controls/homework.js';
 import { buttonById, byId } from '../dom.js';
 import { guard, html, nothing, render } from '../vendor/lit-html.js';
 import { drawDeviation } from './deviations.js';
-import { askedOf, foldOf, isAsking, placeOf, showsText } from './lesson.js';
+import { drawGoal, drawScore } from './goal.js';
+import { drawHandIn, drawName, drawProgress, drawTask } from './homework.js';
+import { askedOf, foldOf, isAsking, isBuilding, placeOf, showsText } from './lesson.js';
 import { drawProse } from './prose.js';
 
 /** @import { LessonSteps } from '../controls/lesson-steps.js' */
@@ -14,13 +18,20 @@ import { drawProse } from './prose.js';
 const FEW_NODES = 5;
 
 export class ArticleView {
-  /** @param {LessonSteps} steps */
-  constructor(steps) {
+  /**
+   * @param {LessonSteps} steps
+   * @param {import('../controls/exercise.js').Exercise} exercise
+   * @param {import('../controls/marking.js').Marking} marking
+   */
+  constructor(steps, exercise, marking) {
+    this.exercise = exercise;
+    this.marking = marking;
     this.steps = steps;
     this.root = byId('article');
     this.belowHeadline = byId('prediction');
     /** @type {unknown[]} */
     this.seen = [];
+    this.progress = '';
     const refit = () => {
       this.seen = [];
       steps.store.changed();
@@ -31,19 +42,30 @@ export class ArticleView {
   /** @param {State} state */
   update(state) {
     const { article, answers } = state;
-    const [place, isReading] = [placeOf(state), showsText(state)];
+    const [turn, isReading] = [turnOf(state), showsText(state)];
+    const place = Math.max(placeOf(state), turn);
     const asks = isAsking(state) && !state.playing;
     document.body.classList.toggle('reading', isReading);
-    document.body.classList.toggle('following', place >= 0);
+    document.body.classList.toggle('following', turn < 0 ? place >= 0 : Boolean(state.saved?.isUnchanged));
+    document.body.classList.toggle('building', isBuilding(state));
     document.body.classList.toggle('crowded', (state.view?.nodes.length ?? 0) > FEW_NODES);
     document.body.classList.toggle('asking', asks);
     render(isReading ? nothing : this.#drawAlone(state, asks), this.belowHeadline);
-    const [seen, before] = [[article, place, isReading, answers], this.seen];
+    const { homework } = this.steps;
+    const ofTasks = [state.verdict, turn >= 0 && state.playing, this.exercise.detour, homework.hasBegun, homework.tasks, homework.uncopied];
+    const [seen, before] = [[article, place, isReading, answers, ...ofTasks], this.seen];
     if (seen.every((it, i) => it === before[i])) return;
     this.seen = seen;
     this.root.hidden = !isReading;
     render(article && isReading ? this.#draw(state, article, place) : nothing, this.root);
-    if (isReading && place >= 0) this.#scroll(state, before[0] === article && before[1] === place);
+    const isSame = before[0] === article && before[1] === place;
+    if (!isReading || place < 0) return;
+    if (!isSame || before[3] !== answers) this.#scroll(state, isSame);
+    // On a phone, the goal lies below the text that explains it.
+    const progress = `${state.verdict?.isSolved} ${this.exercise.detour?.text}`;
+    if (turn >= 0 && progress !== this.progress && (state.verdict?.isSolved || this.exercise.detour))
+      this.root.querySelector('.goal')?.scrollIntoView({ block: 'nearest' });
+    this.progress = progress;
   }
 
   /**
@@ -51,12 +73,22 @@ export class ArticleView {
    * @param {Article} article
    * @param {number} place
    */
-  #draw(state, { title, paper, sections, rule }, place) {
+  #draw(state, article, place) {
+    const { title, paper, sections, rule } = article;
+    const { homework } = this.steps;
+    const [run, turn] = [state.commentary?.lesson?.run, turnOf(state)];
     const fold = foldOf(state);
     const second = sections.findIndex(({ run }) => run > 0);
     const prose = (/** @type {Prose[]} */ all) => guard([all], () => drawProse(all));
     const drawSection = (/** @type {ArticleSection} */ section, /** @type {number} */ i) => {
       const { heading, body, stop, question } = section;
+      // A homework shows one exercise at a time, so that no question stands beside the wrong logs.
+      const isClosed = article.homework && i > 0 && section.run !== run;
+      const isFirst = sections.findIndex((it) => it.run === section.run && it.stop) === i;
+      // The text after a goal may give its solution away.
+      const goalAt = sections.findIndex((it) => it.run === section.run && it.goal);
+      const isRevealed = turn === goalAt && (state.verdict?.isSolved || this.exercise.detour);
+      if ((isClosed && !isFirst) || (goalAt >= 0 && i > goalAt && !isRevealed)) return nothing;
       const show = (/** @type {Event} */ { target }) => {
         const isOther = target instanceof Element && target.closest('a, button:not(.go-here)');
         if (heading.length > 0 && !isOther && getSelection()?.isCollapsed) this.steps.show(i, true);
@@ -64,14 +96,37 @@ export class ArticleView {
       const look = [stop ? 'stop' : '', place >= 0 && i > place && heading.length ? 'ahead' : ''];
       return html`<section class=${look.join(' ')} data-stop=${stop?.id ?? nothing} aria-current=${i === place ? 'step' : nothing} @click=${show}>
           ${heading.length > 0 ? html`<h3><button type="button" class="go-here">${prose(heading)}</button></h3>` : nothing}
-          ${prose(body)}${drawDeviation(stop ?? undefined)}
+          ${isClosed ? drawProgress(article, section.run, homework) : prose(body)}${drawDeviation(stop ?? undefined)}
           ${i === second && rule ? html`<p class="deviation"><button type="button" aria-haspopup="dialog" @click=${() => buttonById('explain').click()}>Show the code of this rule</button></p>` : nothing}
         </section>
-        ${question ? this.#drawQuestion(question, i, state.answers[i], i === fold && isAsking(state)) : nothing}`;
+        ${question ? this.#drawQuestion(question, i, state.answers[i], i === fold && isAsking(state)) : nothing}
+        ${isClosed ? nothing : this.#drawTask(state, article, i)}`;
     };
+    if (article.homework)
+      return html`<h2>${title}</h2>${sections.slice(0, 1).map(drawSection)}${drawName(homework)}
+        ${homework.hasBegun ? sections.map((it, i) => (i > 0 ? drawSection(it, i) : nothing)) : nothing}
+        ${drawHandIn(article, homework, this.marking)}`;
     return html`<h2>${title}</h2>${paper ? html`<p class="paper">${paper}</p>` : nothing}
       ${sections.slice(0, fold < 0 ? undefined : fold + 1).map(drawSection)}
       ${fold < 0 ? nothing : html`<p class="fold">The text goes on after this question.</p>`}`;
+  }
+
+  /**
+   * The question of a homework, or the goal, that follows a section.
+   * @param {State} state
+   * @param {Article} article
+   * @param {number} index
+   */
+  #drawTask(state, article, index) {
+    const { steps } = this;
+    const { task, goal } = article.sections[index] ?? {};
+    const number = tasksOf(article).indexOf(index);
+    if (task) return drawTask(task, number, steps.homework);
+    if (!goal || index !== turnOf(state)) return nothing;
+    return drawGoal(goal, state, this.exercise, async () => {
+      await steps.startAgain();
+      if (steps.homework.hasBegun) steps.homework.set(number, '');
+    });
   }
 
   /**
@@ -96,6 +151,8 @@ export class ArticleView {
    * @param {boolean} asks
    */
   #drawAlone(state, asks) {
+    const goal = state.article?.sections[turnOf(state)]?.goal;
+    if (goal) return html`<p role="status"><b>Goal:</b> ${goal.items.join(' ')} ${drawScore(goal, state)}</p>`;
     const index = asks ? foldOf(state) : askedOf(state);
     const question = state.article?.sections[index]?.question;
     if (question && asks) return this.#drawQuestion(question, index, undefined, true);

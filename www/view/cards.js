@@ -131,16 +131,15 @@ export class Cards {
       // Where keys are drawn, an empty card needs no words.
       const isUnused = !geometry.size.keyed && isEmpty(node) && !hasTombstone && !faultOf(node);
       const service = SERVICE_STATES.find((state) => details?.[state].includes(id)) ?? '';
-      const upgraded = commentary?.upgraded.includes(id) ? 'upgraded' : '';
       const clock =
         isDetailed && geometry.roomy && node.clockOffsetNs !== 0 ? offset(node.clockOffsetNs) : '';
       // The box of the one client says which nodes it reaches.
       const [fault] = faultsOf(geometry.clientBox ? { ...node, noClients: false } : node);
-      const label = fault ?? (service || upgraded || clock);
+      const label = fault ?? (service || clock);
       const room =
         geometry.power(id - 1).x - geometry.card(id - 1).x - besideName(node, geometry) - 18;
       const inHead = fitting([label], room, 11, true);
-      const isTrouble = label !== upgraded && label !== clock;
+      const isTrouble = label !== clock;
       // A label that finds no room beside the name stands in the foot.
       const inFoot = inHead || label === clock ? '' : label;
       return {

@@ -1,6 +1,7 @@
 // The line below the cluster. It has facts that the picture lacks: the fields of a split, its impact, or what the move
 // has gained. In the classroom, and in a lesson that the reader has taken over, it offers requests and the timers' switch. Its button opens the explanation with the code.
 
+import { AskDialog } from '../controls/ask.js';
 import { GivenDialog } from '../controls/given.js';
 import { buttonById, byId, setAttribute, setText } from '../dom.js';
 import { awaitsFigures, FIGURES_NS } from '../engine/stops.js';
@@ -29,6 +30,7 @@ export class Exhibit {
     this.session = session;
     this.explanation = explanation;
     this.given = new GivenDialog(session);
+    this.ask = new AskDialog(session);
     this.root = byId('exhibit');
     this.evidence = byId('evidence');
     this.button = buttonById('explain');
@@ -38,7 +40,7 @@ export class Exhibit {
   update(state) {
     if (!state.view) return;
     const stop = stopOf(state);
-    setAttribute(this.root, 'data-stop', stop || (state.commentary?.challenge ? 'goal' : ''));
+    setAttribute(this.root, 'data-stop', stop);
     const name = stop && stop !== FIRST_VIEW && this.explanation.excerptOf(stop)?.name;
     const ofStep = name ? `Code: ${name}()` : stop === FIRST_VIEW && 'Show the code';
     const code = state.article?.rule ? 'Show the code of this rule' : ofStep;
@@ -47,7 +49,7 @@ export class Exhibit {
     const { client, holdsTimers = false } = state.commentary ?? {};
     render(
       client && hasClassroomTools(state)
-        ? this.#drawTools(client.nextWrite, holdsTimers, state.view, isClassroom(state))
+        ? this.#drawTools(client.nextWrite, holdsTimers, state.view, state)
         : evidenceFor(stop, state, state.view),
       this.evidence,
     );
@@ -57,21 +59,26 @@ export class Exhibit {
    * @param {[key: number, value: number]} write
    * @param {boolean} holdsTimers
    * @param {View} view
-   * @param {boolean} canSetLogs
+   * @param {State} state
    */
-  #drawTools([key, value], holdsTimers, { nodes }, canSetLogs) {
+  #drawTools([key, value], holdsTimers, { nodes, shards }, state) {
     const { session } = this;
+    /** @type {(command: string, button: unknown) => unknown} */
+    const ifAllowed = (command, button) => (state.commands.includes(command) ? button : nothing);
+    // The search would solve a task for its reader.
+    const canAsk = shards.length === 1 && !state.article?.homework && !state.commentary?.lesson?.isTurn;
     /** @type {Command[]} */
     const repairs = nodes
       .filter((it) => it.noClients)
       .map(({ id }) => ({ type: 'reconnect', node: id, to: 'clients' }));
     const reconnect = () => session.submitTogether(repairs, 'submitAndAnswer');
     return html`<span class="by-hand">
-      <button type="button" @click=${() => session.submitAndAnswer({ type: 'write', key, value })}>Write ${value}</button>
-      <button type="button" @click=${() => session.submitAndAnswer({ type: 'read', key })}>Read key ${key}</button>
-      ${repairs.length > 0 ? html`<button type="button" title="Let the client reach all nodes again" @click=${reconnect}>Reconnect</button>` : nothing}
-      ${canSetLogs ? html`<button type="button" aria-haspopup="dialog" @click=${() => this.given.open()}>Set the logs</button>` : nothing}
-      <button type="button" class="rule timers" role="switch" aria-checked=${holdsTimers} @click=${() => (holdsTimers ? session.submitAndShow({ type: 'release_timers' }) : session.submit({ type: 'hold_timers' }))}><i></i>Hold timers</button>
+      ${ifAllowed('write', html`<button type="button" @click=${() => session.submitAndAnswer({ type: 'write', key, value })}>Write ${value}</button>`)}
+      ${ifAllowed('read', html`<button type="button" @click=${() => session.submitAndAnswer({ type: 'read', key })}>Read key ${key}</button>`)}
+      ${repairs.length > 0 && state.commands.includes('reconnect') ? html`<button type="button" title="Let the client reach all nodes again" @click=${reconnect}>Reconnect</button>` : nothing}
+      ${canAsk ? html`<button type="button" aria-haspopup="dialog" aria-label="Ask the cluster" title="Who can win? Can this entry be lost?" @click=${() => this.ask.open()}>Ask<span class="roomy"> the cluster</span></button>` : nothing}
+      ${isClassroom(state) ? html`<button type="button" aria-haspopup="dialog" @click=${() => this.given.open()}>Set the logs</button>` : nothing}
+      ${ifAllowed('release_timers', html`<button type="button" class="rule timers" role="switch" aria-checked=${holdsTimers} @click=${() => (holdsTimers ? session.submitAndShow({ type: 'release_timers' }) : session.submit({ type: 'hold_timers' }))}><i></i>Hold timers</button>`)}
     </span>`;
   }
 }
@@ -92,7 +99,6 @@ function evidenceFor(stop, state, view) {
       ? drawFigures('Before → now:', [performanceBefore, performance])
       : html`<span>An outage disturbed the measurement, so there is nothing to compare.</span>`;
   }
-  if (state.commentary?.challenge && performance) return drawFigures('Last second:', [performance]);
   if (stop === ENDING) return drawGain(state, view);
   const entry = state.commentary?.splitEntry;
   if (entry && (stop === 'propose-split' || stop === 'split-lost')) return drawEntry(entry);

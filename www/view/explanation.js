@@ -4,7 +4,6 @@
 import { buttonById, byId } from '../dom.js';
 import { html, nothing, render } from '../vendor/lit-html.js';
 import { drawDeviation } from './deviations.js';
-import { drawGoal } from './goal.js';
 import { stopOf } from './headline.js';
 import { highlight } from './highlight.js';
 import { drawNames, emphasize, fresh, seenCaptions } from './story.js';
@@ -82,7 +81,6 @@ export class Explanation {
       html`<p class="row">${move(-1, 'Previous')}${move(1, 'Next')}</p>
         <p class="sentence">${fresh(headline.text, emphasize(headline.text, view))}</p>
         <p>${fresh(headline.details, emphasize(headline.details, view))}</p>
-        <div class="goal-details">${drawGoal(state, this.steps.session)}</div>
         ${excerpt ? drawExcerpt(excerpt, Boolean(state.commentary?.ruleOff)) : nothing}
         <p class="calls">${drawNames(headline, view)}</p>
         ${drawDeviation(headline)}`,

@@ -1,53 +1,65 @@
-// The goal of a challenge, the checks of its last test, and a hint. They take the place of the phases.
+// The goals of an exercise, with what the run says about each. They stand in the text of its lesson.
 
-import { byId } from '../dom.js';
-import { html, nothing, render } from '../vendor/lit-html.js';
-import { headlineOf } from './headline.js';
-import { fresh } from './story.js';
+import { html, nothing, repeat } from '../vendor/lit-html.js';
 
-/** @import { Session } from '../session.js' */
-/** @import { State } from '../types.d.ts' */
+/** @import { Exercise } from '../controls/exercise.js' */
+/** @import { ArticleGoal, Check, State } from '../types.d.ts' */
 
-export class Goal {
-  /** @param {Session} session */
-  constructor(session) {
-    this.session = session;
-  }
+const movesOf = (/** @type {number} */ count) => `${count} ${count === 1 ? 'move' : 'moves'}`;
 
-  /** @param {State} state */
-  update(state) {
-    const root = byId('goal');
-    root.toggleAttribute('hidden', !state.commentary?.challenge);
-    document.body.classList.toggle('in-challenge', !root.hidden);
-    render(drawGoal(state, this.session), root);
-  }
+/**
+ * @param {ArticleGoal} goal
+ * @param {State} state in the reader's turn
+ * @param {Exercise} exercise
+ * @param {() => unknown} startAgain
+ */
+export function drawGoal(goal, state, exercise, startAgain) {
+  const { items, hint, solution } = goal;
+  const { verdict, playing } = state;
+  if (exercise.detour?.text) return drawDetour(exercise.detour.text, exercise);
+  /** @type {(text: string, check: Check | undefined) => unknown} */
+  const drawItem = (text, check) => {
+    const holds = check?.holds ?? null;
+    const [sign, name] = holds === null ? ['…', 'open'] : holds ? ['✓', 'met'] : ['✗', 'unmet'];
+    const hasEvidence = holds === false && (check?.script || check?.pastNs);
+    const waiting = playing ? 'This is tested when the run pauses.' : 'Testing…';
+    return html`<li class=${name}><b role="img" aria-label=${name}>${sign}</b><span>${text} <small>${check?.text || waiting}${hasEvidence ? html` <button type="button" class="link" @click=${() => exercise.show(check)}>Show me</button>` : nothing}</small></span></li>`;
+  };
+  const offersRule = verdict?.isSolved && state.commentary?.ruleOff;
+  return html`<div class="goal" role="group" aria-label="Your goal">
+    <ul data-testid="checks">${items.map((text, i) => drawItem(text, verdict?.checks[i]))}</ul>
+    <p role="status" data-testid="verdict">${drawScore(goal, state)}</p>
+    <p class="row">${offersRule ? html`<button type="button" @click=${() => exercise.showWithRule()}>Repeat my moves with the rule on</button>` : nothing}<button type="button" @click=${startAgain}>Start again</button></p>
+    ${repeat(
+      [goal],
+      (it) => it,
+      () => html`${hint ? html`<details><summary>A hint</summary><p>${hint}</p></details>` : nothing}
+      ${solution.length > 0 ? html`<details><summary>A solution</summary><ol>${solution.map((it) => html`<li>${it}</li>`)}</ol></details>` : nothing}`,
+    )}
+  </div>`;
 }
 
 /**
+ * Whether the goals are met, and with how many moves.
+ * @param {ArticleGoal} goal
  * @param {State} state
- * @param {Session} session
  */
-export function drawGoal(state, session) {
-  const challenge = state.commentary?.challenge;
-  if (!challenge) return nothing;
-  const { checks = [], isCurrent, result } = state.verdict ?? {};
-  const goal = html`<p><b>Goal:</b> ${challenge.goal.replaceAll('**', '')}</p>`;
-  const results = html`<p class="soft">${isCurrent ? 'This test' : 'Your last test'}:</p>
-    <ul data-testid="checks">${checks.map(
-      ({ text, failure }) =>
-        html`<li class=${failure ? 'failed' : 'met'}><b>${failure ? '✗' : '✓'}</b> ${text}</li>`,
-    )}</ul>`;
-  const advice = html`<p class="soft">Drag the cut, a replica or a crown. Click an empty place to add a replica.</p>`;
-  const handIn = html`<p><b>Share</b> gives you a link to this solution. The test runs again for whoever opens it.</p>`;
-  const rates = state.view?.shards.map(({ name, opsPerSecond }) => `${name}\u00a0${opsPerSecond}`);
-  return html`${headlineOf(state)?.topic === 'goal' ? nothing : goal}
-    ${checks.length > 0 ? results : advice}
-    ${isCurrent && result === 'passed' ? handIn : nothing}
-    <p class="soft">Requests in the last second: ${rates?.join(' · ')}</p>
-    <p class="row"><button type="button" @click=${() => session.restart()}>Start again</button></p>
-    ${fresh(
-      challenge.name,
-      html`<details><summary>How it is tested</summary><p>${challenge.method}</p></details>
-    <details><summary>A hint</summary><p>${challenge.hint}</p></details>`,
-    )}`;
+export function drawScore({ movesMax, solution }, { verdict }) {
+  const count = verdict?.moves.length ?? 0;
+  const result = verdict?.isSolved
+    ? html`<b class="right">Solved</b> in ${movesOf(count)}.`
+    : verdict?.problem
+      ? html`<b class="wrong">${verdict.problem}</b>`
+      : `${movesOf(count)} so far${movesMax === null ? '' : `, of at most ${movesMax}`}.`;
+  return html`${result} ${solution.length > 0 ? `The fewest that we know: ${solution.length}.` : nothing}`;
+}
+
+/**
+ * @param {string} text
+ * @param {Exercise} exercise
+ */
+function drawDetour(text, exercise) {
+  const [first, ...rest] = text.split('\n');
+  return html`<div class="goal" role="status" data-testid="detour"><p><b>${first}</b></p>${rest.map((it) => html`<p>${it}</p>`)}
+    <p class="row"><button type="button" @click=${() => exercise.back()}>Back to my run</button></p></div>`;
 }

@@ -1,5 +1,7 @@
 // The captions of the run. The engine chooses the headline, and puts it last.
 
+import { isBuilding } from './lesson.js';
+
 /** @import { Caption, Scenario, State, Topic } from '../types.d.ts' */
 
 /** The caption that the page opens with, and the last one of the four phases. */
@@ -90,11 +92,11 @@ export function identityOf(caption) {
 }
 
 /**
- * What the scene adds for the headline. It adds nothing if the user has asked for everything, or works on a challenge.
+ * What the scene adds for the headline. It adds nothing if the user has asked for everything, or builds a layout.
  * @param {State} state
  */
 export function focusOf(state) {
-  return state.isDetailed || state.commentary?.challenge
+  return state.isDetailed || isBuilding(state)
     ? null
     : (headlineOf(state)?.focus ?? null);
 }

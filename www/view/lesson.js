@@ -41,6 +41,14 @@ export function showsText({ article, isLecture, isDetailed, tab }) {
 }
 
 /**
+ * Whether the reader builds a layout for a load, in an exercise.
+ * @param {State} state
+ */
+export function isBuilding({ commentary }) {
+  return Boolean(commentary?.lesson?.isTurn && !commentary.hasClassroomTools);
+}
+
+/**
  * The first section whose question is neither answered nor skipped; -1 if there is none.
  * @param {State} state
  */

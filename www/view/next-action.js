@@ -14,18 +14,16 @@ import { remediesFor } from './remedy.js';
  * `plays` toggles playback, and `answers` plays to the result of a command. `skips` goes on to the next sentence of a
  * run that plays, and `steps` stops there.
  * `scenario` starts that scenario, or with '' the four phases.
- * `resumes` returns to the lesson. `calls` names a method of the session.
+ * `resumes` returns to the lesson, and `goesOn` leads to its next exercise or its hand-in. `calls` names a method of the session.
  * `isEncore` means that the story is over, and the command only repeats a part of it.
  * @typedef {{
  *   label: string, about: string, busy: boolean, command?: Command, scenario?: string, plays?: boolean, skips?: boolean,
- *   steps?: boolean, answers?: boolean, resumes?: boolean, isEncore?: boolean, opensGallery?: boolean, calls?: 'testChallenge' | 'leaveTest' | 'playEffect' | 'undo',
+ *   steps?: boolean, answers?: boolean, resumes?: boolean, isEncore?: boolean, opensGallery?: boolean, goesOn?: boolean, calls?: 'playEffect',
  * }} Action
  */
 
 /** A phase that takes more virtual time than this is waiting for something. The last three need a tenth of a second. */
 const PHASE_NS = 2e9;
-
-export const FIRST_CHALLENGE = 'challenge-throughput';
 
 /**
  * Whether the page offers requests, walls and timers. A lesson offers them once the reader has taken over.
@@ -41,9 +39,8 @@ export function hasClassroomTools({ commentary, isRunningScript }) {
  * The unit of the course that the run belongs to.
  * @param {State} state
  */
-export function unitOf({ units, article, commentary, view }) {
-  const named = article?.runs[0] ?? commentary?.challenge?.name;
-  const name = named ?? (view && !view.scenario && view.phase.completed > 0 ? '' : null);
+export function unitOf({ units, article, view }) {
+  const name = article?.runs[0] ?? (view && !view.scenario && view.phase.completed > 0 ? '' : null);
   return units.find((unit) => unit.name === name);
 }
 
@@ -76,7 +73,7 @@ export function continuationOf(state) {
   if (view.phase.running > 0 && !view.scenario)
     return commentary?.awaitedNode ? 'command' : 'phase';
   if (isRunningScript || commentary?.lesson?.isFollowed) return 'script';
-  if (commentary?.holdsTimers && isByHand(state)) return 'effect';
+  if (commentary?.lesson?.isTurn || (commentary?.holdsTimers && isByHand(state))) return 'effect';
   const isRecovering = view.incidents.some((fault) => awaitsRecovery(fault, state));
   if (commentary && (commentary.owesAnswer || isRecovering)) return 'effect';
   const { command, isEncore } = nextAction(state);
@@ -107,12 +104,9 @@ export function nextAction(state) {
       : 'See what happens next';
     return { label: failure ? 'See it fail' : 'Keep playing', about, busy: false, plays: true };
   }
-  if (state.commentary?.challenge) return inChallenge(state);
+  if (state.commentary?.lesson?.isTurn) return inTurn(state);
   if (placeOf(state) >= 0) return inLesson(state);
-  if (isByHand(state)) {
-    const about = playing ? 'Go on to the next sentence' : 'Let time pass';
-    return { label: 'Continue', about, busy: false, skips: playing, calls: 'playEffect' };
-  }
+  if (isByHand(state)) return letTimePass(playing);
   const toResult = {
     label: 'Continue',
     about: playing ? 'Go on to the next sentence' : 'Go on to the result',
@@ -182,50 +176,43 @@ function inLesson(state) {
   const step = { label: 'Next', about: '', busy: false, steps: true };
   if (isAsking(state) && !playing)
     return { ...step, label: 'Just show me', about: 'Skip the question' };
-  if (!next.stop || next.run === commentary?.lesson?.run) return step;
+  if (!next.stop || !article.switch || next.run === commentary?.lesson?.run) return step;
   return { ...step, label: article.rule ? 'Switch it off' : 'Compare', about: article.switch };
 }
 
 /**
  * @param {State} state
- * @param {string} [label]
- * @param {string} [hint] in place of the unit's title
  * @returns {Action}
  */
-function toNextUnit(state, label = 'Next lesson', hint = '') {
+function toNextUnit(state) {
+  if (state.article?.homework) return { label: 'Hand in', about: '', busy: false, goesOn: true };
   const next = nextUnitOf(state);
   if (!next) {
     const about = 'See the other scenarios';
     return { label: 'What else can happen?', about, busy: false, opensGallery: true };
   }
-  const [scenario, about] = [next.name, hint || next.title];
-  return {
-    label: scenario === FIRST_CHALLENGE ? 'Your turn' : label,
-    about,
-    scenario,
-    busy: false,
-  };
+  const label = next.isExercise ? 'Your turn' : 'Next lesson';
+  return { label, about: next.title, scenario: next.name, busy: false };
 }
 
 /**
  * @param {State} state
  * @returns {Action}
  */
-function inChallenge(state) {
-  const { verdict, bookmark, commandCount, headNs } = state;
-  const { result, checks = [], shownCommands } = (verdict?.isCurrent && verdict) || {};
-  /** @type {(label: string, about: string, calls: NonNullable<Action['calls']>) => Action} */
-  const call = (label, about, calls) => ({ label, about, calls, busy: result === 'testing' });
-  if (result === 'passed') return toNextUnit(state, 'Next challenge');
-  if (bookmark?.reader.isInTest)
-    return call('Back to my cluster', 'Take back the test’s crash', 'leaveTest');
-  const isInPast = checks.at(-1)?.failure?.kind === 'past';
-  if (isInPast && commandCount === shownCommands)
-    return call('Undo this step', 'Continue from just before it', 'undo');
-  // The same test would fail again.
-  if (result === 'failed' && !isInPast && bookmark?.reader.testedAt?.timeNs === headNs)
-    return toNextUnit(state, 'Skip this challenge', 'Or change your cluster first');
-  return call('Test my cluster', 'See if it meets the goal', 'testChallenge');
+function inTurn(state) {
+  const { article, commentary, playing, verdict } = state;
+  if (playing || !verdict?.isSolved) return letTimePass(playing);
+  const isLast = commentary?.lesson?.run === article?.sections.at(-1)?.run;
+  return isLast ? toNextUnit(state) : { label: 'Next', about: '', busy: false, goesOn: true };
+}
+
+/**
+ * @param {boolean} playing
+ * @returns {Action}
+ */
+function letTimePass(playing) {
+  const about = playing ? 'Go on to the next sentence' : 'Let time pass';
+  return { label: 'Continue', about, busy: false, skips: playing, calls: 'playEffect' };
 }
 
 /**
@@ -278,7 +265,7 @@ export function thirdReplicaOf({ view, commentary, sceneDetails }) {
   const isAtRest =
     view?.phase.completed === 4 &&
     commentary &&
-    !commentary.challenge &&
+    !commentary.lesson &&
     sceneDetails?.destinations.length === 0;
   if (!isAtRest || moved?.voters.length !== 2 || moved.availability !== 'writable') return null;
   const spare = view.nodes.findLast(

@@ -30,7 +30,7 @@ const LINE_HEIGHT = 14;
  */
 export function drawNotes(view, geometry, state) {
   const { playing, isDetailed, commentary, selection } = state;
-  const invites = !(playing || isDetailed || commentary?.challenge) && selection.kind === 'none';
+  const invites = !(playing || isDetailed || commentary?.lesson) && selection.kind === 'none';
   return [
     ...(geometry.size.hasBar ? cutNotes(view, geometry, state) : []),
     ...(playing ? [] : nextPhaseNotes(view, geometry, state)),
@@ -60,7 +60,7 @@ function cutNotes(view, geometry, state) {
       { look: 'cut-off', d: key > shard.first ? `M${x} ${top}H${end}V${y + h}H${x}z` : '' },
       { look: 'next', d: `M${x} ${top}V${y + h}` },
     ];
-  const words = state.commentary?.challenge ? 'drag to choose a cut' : 'next: split here';
+  const words = state.commentary?.lesson ? 'drag to choose a cut' : 'next: split here';
   const side = x < (geometry.left + geometry.width) / 2 + 9 ? 1 : -1;
   const text =
     state.playing || geometry.size.hasWalls || !geometry.size.hasHandle
@@ -69,8 +69,8 @@ function cutNotes(view, geometry, state) {
   return [
     {
       look: 'next',
-      // In a challenge it starts in the middle of a shard, where its name and its keys may be.
-      d: state.commentary?.challenge ? `M${x} ${y}v4M${x} ${y + h}v-4` : `M${x} ${y}v${h}`,
+      // In an exercise it starts in the middle of a shard, where its name and its keys may be.
+      d: state.commentary?.lesson ? `M${x} ${y}v4M${x} ${y + h}v-4` : `M${x} ${y}v${h}`,
       text,
       at: [x + 17 * side, y + h + 18],
       anchor: side > 0 ? 'start' : 'end',

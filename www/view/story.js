@@ -57,7 +57,6 @@ export class Story {
     // Neither a scenario nor a run that starts with several shards has phases.
     const hasPhases =
       view.scenario === null &&
-      !state.commentary?.challenge &&
       Boolean(next || completed || running);
     byId('phases').toggleAttribute('hidden', !hasPhases);
     document.body.classList.toggle('no-phases', !hasPhases);
@@ -90,18 +89,13 @@ export class Story {
     setReason(this.previousCaption, isFirst ? 'This is the first sentence' : '');
     setReason(this.nextCaption, isLast ? 'This is the last sentence' : '');
     // Until its first sentence, a scenario's question is the headline itself.
-    const challenge = state.commentary?.challenge;
-    // A narrow window has no other place for the goal.
-    const task =
-      HAS_COLUMN.matches || headline.topic === 'goal'
-        ? challenge?.title
-        : challenge?.goal.replaceAll('**', '');
-    const isChanged = state.commentary?.lesson?.isFollowed === false;
+    const { isFollowed, isTurn } = state.commentary?.lesson ?? {};
+    const isChanged = isFollowed === false && !isTurn;
     setText(
       this.question,
-      (view.scenario?.title ?? task ?? '') + (isChanged ? ' (with your changes)' : ''),
+      (view.scenario?.title ?? '') + (isChanged ? ' (with your changes)' : ''),
     );
-    this.question.classList.toggle('repeated', index < 0 && !challenge);
+    this.question.classList.toggle('repeated', index < 0);
     render(fresh(details, emphasize(details, view)), this.more);
     setAttribute(this.headline, 'data-caption', id);
     render(fresh(text, emphasize(text, view), text.length > LONG ? 'long' : ''), this.headline);

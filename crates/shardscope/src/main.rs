@@ -6,6 +6,7 @@ use std::process::ExitCode;
 
 use clap::{Args, CommandFactory, FromArgMatches, Parser, Subcommand};
 use shardscope::incident::{self, IncidentArgs};
+use shardscope::mark::{self, MarkArgs};
 use shardscope::replay::{self, ReplayArgs};
 use shardscope::serve::{self, ServeArgs};
 use shardscope_io::eprintln;
@@ -18,6 +19,7 @@ use shardscope_server::command_line::{self as processes, ClusterArgs};
 ///
 ///   shardscope                     open the page
 ///   shardscope run script.txt      run a script or a recording without the page, and check what must hold
+///   shardscope mark sheet.md in/   mark what students have handed in
 ///   shardscope incident n*.flight  show what your own OpenRaft nodes have recorded (crate `openraft-recorder`)
 ///   shardscope cluster data        start a cluster of real processes on this machine, with its data in a folder
 ///   shardscope put 300 7           … and use it; `status`, `split`, `merge` and `move` show and change where the keys are
@@ -42,6 +44,8 @@ enum Command {
     /// Run a script, or a recording again, and check that all properties hold
     #[command(after_help = replay::examples("shardscope run"))]
     Run(ReplayArgs),
+    /// Mark what students have handed in, against your own homework file
+    Mark(MarkArgs),
     /// Show what your own OpenRaft nodes have recorded, such as an outage
     Incident(IncidentArgs),
     #[command(flatten)]
@@ -70,6 +74,7 @@ fn main() -> ExitCode {
         None => serve::run(&serve),
         Some(Command::Serve(serve)) => serve::run(&serve),
         Some(Command::Run(args)) => return replay::main(&args),
+        Some(Command::Mark(args)) => mark::run(&args),
         Some(Command::Incident(args)) => incident::run(&args),
         Some(Command::Processes(command)) => {
             let (_, matches) = matches.subcommand().expect("it has a command");

@@ -53,11 +53,11 @@ pub trait Host {
         String::new()
     }
 
-    /// Plays the lesson of these options, to find the mistakes that only a run shows.
+    /// Plays a lesson, to find the mistakes that only a run shows.
     ///
     /// # Errors
     /// Names the line of the first one.
-    fn check_lesson(_options: &Self::Options) -> Result<(), CallError> {
+    fn check_lesson(_text: &str, _seed: u64) -> Result<(), CallError> {
         Ok(())
     }
 
@@ -67,7 +67,9 @@ pub trait Host {
     /// If the text or the options are invalid.
     fn start_text(&mut self, options: &Self::Options, text: &str) -> Result<(), CallError> {
         let session = match options.of_lesson(text).transpose()? {
-            Some(options) => Self::check_lesson(&options).map(|()| Session::new(&options))??,
+            Some(options) => {
+                Self::check_lesson(text, options.seed()).map(|()| Session::new(&options))??
+            }
             None => start_script(options, text)?,
         };
         self.replace(session);

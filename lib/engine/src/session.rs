@@ -117,13 +117,7 @@ fn is_manual(given: &RecordedCommand) -> bool {
 
 /// Whether two commands belong to one change of a partition, which first heals links. Undo takes them back together.
 fn moves_wall(first: &RecordedCommand, next: &RecordedCommand) -> bool {
-    use Command::{Heal, HealLink, HealNode, Separate};
-    is_manual(first)
-        && (first.timed.fired, first.timed.time_ns) == (next.timed.fired, next.timed.time_ns)
-        && matches!(
-            (&first.timed.command, &next.timed.command),
-            (Heal | HealNode { .. }, Separate { .. }) | (HealLink(_), HealLink(_))
-        )
+    is_manual(first) && next.timed.continues(&first.timed)
 }
 
 impl<C: SimulatedCluster> Session<C> {
@@ -350,6 +344,12 @@ impl<C: SimulatedCluster> Session<C> {
             }
         }
         ScriptFile::with_options(run.options(), &writer.finish(&scenario.title))
+    }
+
+    /// The cluster, for a change that the session does not record. The caller must then discard the session.
+    #[doc(hidden)]
+    pub fn simulation_mut(&mut self) -> &mut C {
+        self.run.simulation_mut()
     }
 
     /// A script that leads exactly to this moment, without the title and the captions. Another script can follow it.

@@ -72,6 +72,15 @@ impl Cue {
     }
 }
 
+/// The name of an event, or else of a step.
+pub(super) fn event_or_step(typed: &str) -> Result<&'static str, String> {
+    find(EventKind::NAMES, typed).or(find(Topic::NAMES, typed)).ok_or_else(|| {
+        format!(
+            "there is no event or step \"{typed}\"; write, for example: split-vote, or won on n2"
+        )
+    })
+}
+
 /// Reads `won` or `won on n2`.
 fn named(text: &str) -> Option<(&str, Option<String>)> {
     match text.split_whitespace().collect::<Vec<_>>()[..] {

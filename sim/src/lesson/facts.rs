@@ -2,12 +2,12 @@
 
 use litemap::LiteMap;
 
-use super::Stop;
+use super::{Stop, names};
 use crate::checker::display_value;
 use crate::cluster::Cluster;
 use crate::observer::ClusterHistory;
 use crate::phase::PhasePlan;
-use crate::stage::{Exchange, SEARCHED_ENTRIES, log_of};
+use crate::stage::{Exchange, StoredLog};
 use shardscope_core::client::Client;
 use shardscope_core::event::{EventKind, Role};
 use shardscope_core::id::{ClientId, NodeId, ShardId};
@@ -17,6 +17,8 @@ use shardscope_runtime::time_text::span;
 
 /// The number of clients whose own latency a lesson can name.
 const CLIENTS_MAX: u64 = 12;
+/// Of an event that repeats itself more often, the first ones and the last one are remembered.
+const REPEATS_MAX: usize = 8;
 
 #[derive(Clone, Default)]
 pub(crate) struct Facts {
@@ -24,42 +26,56 @@ pub(crate) struct Facts {
     pub(crate) node: Option<NodeId>,
     /// Whether each node has accepted the last AppendEntries or RequestVote that it has answered.
     pub(crate) answers: LiteMap<NodeId, bool>,
-    /// The major events since the stop before.
+    /// The major events and the narrator's steps since the stop before, in order, each with its node.
     pub(super) events: Vec<(&'static str, Option<NodeId>)>,
     /// The shards that have answered a scan.
     scanned: Vec<ShardId>,
-    /// The last request that a command has given, in a run without load. `took_ns` also counts while it waits.
+    /// The last request that a command has given. `took_ns` also counts while it waits.
     pub(super) request: Option<Exchange>,
+    /// The first read that has returned a value which its client had overwritten.
+    pub(crate) stale_read: Option<Exchange>,
     /// The throughput in the last second.
-    pub(super) rate: u64,
+    pub(crate) rate: u64,
     /// The median latency in the last second: of all clients, and then of each.
-    pub(super) latencies_ns: Vec<u64>,
+    latencies_ns: Vec<u64>,
     /// Whether every key has a working leader.
     pub(super) is_writable: bool,
     outage_ns: u64,
     failed: u64,
     /// The nodes that believe that they lead the first shard.
     pub(super) leaders: Vec<NodeId>,
-    /// The node, the index and the term of the last entries in the logs of that shard.
-    pub(super) entries: Vec<(NodeId, u64, u64)>,
+    /// The logs of that shard.
+    pub(super) logs: Vec<StoredLog>,
+    pub(super) shards: u64,
+    pub(super) fewest_voters: u64,
 }
 
 impl Facts {
-    pub(crate) fn note(&mut self, event: &EventKind, cluster: &Cluster) {
+    pub(crate) fn note_scan(&mut self, event: &EventKind, cluster: &Cluster) {
         if let EventKind::Scanned { start, .. } = *event {
             let shard = cluster.shards().into_iter().find(|it| it.range.contains(start));
             let new = shard.map(|it| it.shard).filter(|it| !self.scanned.contains(it));
             self.scanned.extend(new);
         }
-        let named = (event.name(), event.node());
-        if event.is_major() && !self.events.contains(&named) {
-            self.events.push(named);
-        }
     }
 
-    /// The facts of this moment. The events then begin anew.
-    pub(crate) fn take(
-        &mut self,
+    /// Notes a major event, or a step.
+    pub(crate) fn note(&mut self, name: &'static str, node: Option<NodeId>) {
+        let mut same = (0..self.events.len()).filter(|at| self.events[*at] == (name, node));
+        if let Some(last) = same.nth(REPEATS_MAX) {
+            self.events.remove(last);
+        }
+        self.events.push((name, node));
+    }
+
+    /// Lets the events begin anew, after a stop.
+    pub(crate) fn forget_events(&mut self) {
+        (self.events, self.stale_read) = (Vec::new(), None);
+    }
+
+    /// The facts that have accumulated, with those of this moment.
+    pub(crate) fn at_present(
+        &self,
         mut request: Option<Exchange>,
         cluster: &Cluster,
         history: &ClusterHistory,
@@ -72,14 +88,10 @@ impl Facts {
         let of_client = |id| history.load.latency_of(&[ClientId(id)], now).median_ns;
         let nodes = || cluster.nodes.iter().map(shardscope_core::node::Node::id);
         let role = |node| Some(cluster.running_replica(node, PhasePlan::PARENT)?.raft?.role);
-        let entries_of = |node| {
-            let log = log_of(node, PhasePlan::PARENT, cluster)?;
-            let ids = log.tail(SEARCHED_ENTRIES as usize, |it| it.log_id).into_iter();
-            Some(ids.map(move |id| (node, id.index, id.leader_id.term)))
-        };
+        let shards = cluster.shards();
+        let voters = shards.iter().map(|it| it.members.iter().filter(|it| it.voter).count() as u64);
         let clients = cluster.clients.iter().map(Client::activity);
         Self {
-            events: std::mem::take(&mut self.events),
             request,
             rate: performance.requests_per_second.into(),
             latencies_ns: [performance.latency_ns]
@@ -90,12 +102,26 @@ impl Facts {
             outage_ns: history.longest_gap(now),
             failed: clients.map(|client| client.failed + client.unknown).sum(),
             leaders: nodes().filter(|node| role(*node) == Some(Role::Leader)).collect(),
-            entries: nodes().filter_map(entries_of).flatten().collect(),
+            logs: StoredLog::all(cluster),
+            shards: shards.len() as u64,
+            fewest_voters: voters.min().unwrap_or(0),
             ..self.clone()
         }
     }
 
-    pub(super) fn latency_ns(&self, client: u64) -> u64 {
+    pub(crate) fn describe_request(&self) -> String {
+        self.request.map_or_else(|| "The client has sent no request.".into(), |it| it.describe())
+    }
+
+    pub(crate) fn describe_leaders(&self) -> String {
+        match self.leaders[..] {
+            [] => "No node leads.".into(),
+            [node] => format!("{node} leads."),
+            _ => format!("{} believe that they lead.", names(&self.leaders)),
+        }
+    }
+
+    pub(crate) fn latency_ns(&self, client: u64) -> u64 {
         self.latencies_ns.get(client as usize).copied().unwrap_or(0)
     }
 
@@ -133,8 +159,10 @@ pub(crate) struct Known<'a> {
 }
 
 impl Known<'_> {
+    pub(crate) const NOTHING: Self = Self { stops: &[], facts: &[] };
+
     /// The facts at the stop with this id, or else at the last one.
-    pub(super) fn at(self, id: Option<&str>) -> Result<Facts, String> {
+    pub(crate) fn at(self, id: Option<&str>) -> Result<Facts, String> {
         let index = self.stops.iter().rposition(|stop| id.is_none_or(|id| stop.id == id));
         let index = index.ok_or_else(|| match id {
             Some(id) => format!("this run has no stop \"{id}\" up to here"),

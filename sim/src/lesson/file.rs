@@ -16,6 +16,8 @@ pub(super) enum Block {
     Prose(Prose, Vec<(u32, String)>),
     /// A fenced block for the run: the words after its backticks, and its lines.
     Fenced(String, String),
+    /// The place of a comment or of front matter, which are their author's notes.
+    Note(std::ops::Range<usize>),
 }
 
 /// Line ends must be `\n`.
@@ -49,9 +51,11 @@ pub(super) fn blocks(text: &str) -> Result<Vec<(u32, Block)>, ScriptError> {
                     ));
                     continue;
                 }
-                // Front matter and comments are their author's notes.
-                (Tag::MetadataBlock(_), _) => continue,
-                (Tag::HtmlBlock, _) if text[range.clone()].trim_start().starts_with("<!--") => {
+                (tag @ (Tag::MetadataBlock(_) | Tag::HtmlBlock), _)
+                    if tag != Tag::HtmlBlock
+                        || text[range.clone()].trim_start().starts_with("<!--") =>
+                {
+                    blocks.push((0, Block::Note(range)));
                     continue;
                 }
                 (tag, children) => {
@@ -59,7 +63,10 @@ pub(super) fn blocks(text: &str) -> Result<Vec<(u32, Block)>, ScriptError> {
                     Prose::element(&tag, is_in_head, children)
                 }
             },
-            Event::InlineHtml(html) if html.starts_with("<!--") => continue,
+            Event::InlineHtml(html) if html.starts_with("<!--") => {
+                blocks.push((0, Block::Note(range)));
+                continue;
+            }
             Event::Code(code) => Prose::code(&code),
             Event::Text(text) | Event::Html(text) | Event::InlineHtml(text) => {
                 if !matches!(

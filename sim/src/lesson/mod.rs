@@ -1,4 +1,4 @@
-//! A lesson as its Markdown file describes it: prose, commands, stops, questions, and a switch to a second run. The
+//! A lesson as its Markdown file describes it: prose, commands, stops, questions, goals, and further runs. The
 //! built-in scenarios have the same format, which `docs/writing-lessons.md` describes.
 //!
 //! Nothing here runs a lesson. The narrator's `outline` follows its stops, and `article` plays it.
@@ -8,7 +8,9 @@ mod cue;
 mod facts;
 mod file;
 mod prose;
+mod random_logs;
 mod reader;
+mod task;
 
 use crate::command::Command;
 use crate::deviation::Deviation;
@@ -17,10 +19,12 @@ use crate::error::ScriptError;
 use crate::options::Options;
 use crate::script::ScriptFile;
 use crate::stage::Subject;
-pub(crate) use claim::holds;
+pub(crate) use claim::{Case, Finding, Query, check, names};
 pub(crate) use cue::{BALANCING, Cue};
 pub(crate) use facts::{Facts, Known};
 pub use prose::Prose;
+pub(crate) use random_logs::random_logs;
+pub(crate) use task::{Goal, Question};
 
 /// The content of a lesson's file.
 #[derive(Debug, Default)]
@@ -37,9 +41,11 @@ pub struct Lesson {
     pub(crate) properties: String,
     /// The id of the property that it violates; empty if all hold.
     pub(crate) violates: String,
-    /// Whether it starts from the options of the four phases.
-    is_large: bool,
-    /// The first run, and the one after the switch.
+    /// Whether its tasks are handed in, and each student gets a variant.
+    pub(crate) is_homework: bool,
+    /// Its text, without the solutions, reasons and notes of a homework.
+    pub(crate) shared_text: String,
+    /// The first run, and the one after the switch or those after each further setup.
     pub(crate) runs: Vec<LessonRun>,
     pub(crate) switch: Option<Switch>,
     pub(crate) sections: Vec<Section>,
@@ -59,12 +65,17 @@ pub(crate) enum Style {
 
 #[derive(Debug, Default)]
 pub(crate) struct LessonRun {
-    /// Its option lines. Those of the second run add to those of the first.
+    /// Whether it starts from the options of the four phases.
+    is_large: bool,
+    /// Whether the seed chooses the logs at its start.
+    pub(crate) has_random_logs: bool,
+    /// Its option lines. Those of a switch add to those of the first run.
     options: ScriptFile<Options>,
     /// Its commands, on the same lines as in the file.
     pub(crate) script: String,
     pub(crate) commands: Vec<Command>,
     pub(crate) stops: Vec<Stop>,
+    pub(crate) goal: Option<Goal>,
 }
 
 #[derive(Debug)]
@@ -102,7 +113,7 @@ pub(crate) enum Words {
     Own { text: String, details: String },
 }
 
-/// A heading with its paragraphs. A question ends a section, so the text after it is one without a heading.
+/// A heading with its paragraphs. A question or a goal ends a section, so the text after it is one without a heading.
 #[derive(Debug, Default)]
 pub(crate) struct Section {
     pub(crate) run: usize,
@@ -113,24 +124,8 @@ pub(crate) struct Section {
     pub(crate) heading: Vec<Prose>,
     pub(crate) body: Vec<Prose>,
     pub(crate) question: Option<Question>,
-}
-
-#[derive(Debug, Default)]
-pub(crate) struct Question {
-    pub(crate) line: u32,
-    pub(crate) text: String,
-    /// The id of the stop at which the run decides.
-    pub(crate) decided_at: String,
-    pub(crate) answers: Vec<Answer>,
-}
-
-#[derive(Debug, Default)]
-pub(crate) struct Answer {
-    line: u32,
-    pub(crate) text: String,
-    /// What must hold if it is right.
-    pub(crate) claim: String,
-    pub(crate) reason: String,
+    /// Whether the goal of its run follows it.
+    pub(crate) has_goal: bool,
 }
 
 impl Lesson {
@@ -140,10 +135,11 @@ impl Lesson {
         text.split(['\n', '\r']).any(|line| line.trim_start().starts_with("```"))
     }
 
-    /// The options of one of its runs.
+    /// The options of one of its runs, without random logs.
     pub(crate) fn options(&self, run: usize, seed: u64) -> Result<Options, ScriptError> {
-        let base = if self.is_large { Options::seeded(seed) } else { small_cluster(seed) };
-        self.runs[..=run].iter().try_fold(base, |options, run| run.options.options_from(&options))
+        let runs = &self.runs[if self.switch.is_some() { 0 } else { run }..=run];
+        let base = if runs[0].is_large { Options::seeded(seed) } else { small_cluster(seed) };
+        runs.iter().try_fold(base, |options, run| run.options.options_from(&options))
     }
 
     /// Whether these options have the lesson's rule switched off.
@@ -151,6 +147,14 @@ impl Lesson {
         self.switch.as_ref().is_some_and(|it| it.is_rule)
             && self.runs[1].options.check_run(options).is_ok()
     }
+}
+
+/// A number that depends on all characters of a text except for spaces (FNV-1a). Homework depends on its staying the same.
+pub(crate) fn digest_of(text: &str) -> u64 {
+    let bytes = text.split_whitespace().flat_map(str::bytes);
+    bytes.fold(0xcbf2_9ce4_8422_2325, |hash, it| {
+        (hash ^ u64::from(it)).wrapping_mul(0x100_0000_01b3)
+    })
 }
 
 /// Links and flushes take about equally long, so that each can be seen, and a script can aim between them on any seed.

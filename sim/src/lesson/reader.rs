@@ -2,11 +2,13 @@
 
 use super::facts::{Known, names_in};
 use super::file::{Block, blocks};
+use super::task::{Item, Lines, at, put_line, split_word};
 use super::{
-    Answer, Cue, Lesson, LessonRun, Prose, Question, Section, Stop, Style, Switch, Words, holds,
+    Cue, Goal, Lesson, LessonRun, Prose, Question, Section, Stop, Style, Switch, Words, check,
 };
 use crate::command::Command;
 use crate::error::ScriptError;
+use crate::options::Options;
 use crate::phase::PhasePlan;
 use crate::script::{Script, ScriptFile};
 use crate::stage::Subject;
@@ -14,9 +16,8 @@ use shardscope_core::id::ClientId;
 
 /// The parts of the stage that `hide` can name.
 const PARTS: [&str; 5] = ["roles", "log", "terms", "variables", "fields"];
-/// The keys 1 to 9 choose an answer.
-const ANSWERS_MAX: usize = 9;
-const ASK: &str = "each answer is a line that begins with \"- \", and below it \"if\" and a claim, such as: if reads 20";
+/// The page plays each run before it shows a lesson.
+const RUNS_MAX: usize = 20;
 
 #[derive(Default)]
 struct Reader {
@@ -28,6 +29,8 @@ struct Reader {
     /// The section, the line and the name of each figure.
     figures: Vec<(usize, u32, String)>,
     switch_line: u32,
+    /// The lines that would give a solution away.
+    secret_lines: Vec<u32>,
 }
 
 impl Lesson {
@@ -40,20 +43,22 @@ impl Lesson {
         let mut reader = Reader::default();
         reader.start_run();
         reader.start_section(Vec::new());
+        let mut notes = Vec::new();
         for (line, block) in blocks(&text)? {
             match block {
+                Block::Note(place) => notes.push(place),
                 Block::Prose(prose, figures) => {
                     reader.add_prose(prose, figures).map_err(at(line))?;
                 }
                 Block::Fenced(info, lines) => reader.add_block(line, &info, &lines)?,
             }
         }
+        reader.lesson.shared_text = match reader.lesson.is_homework {
+            true => without_secrets(&text, &notes, &reader.secret_lines),
+            false => text,
+        };
         reader.finish()
     }
-}
-
-fn at(line: u32) -> impl Fn(String) -> ScriptError {
-    move |reason| ScriptError { line, reason }
 }
 
 impl Reader {
@@ -76,6 +81,13 @@ impl Reader {
         self.lesson.sections.push(Section { run, stop, heading, ..Section::default() });
     }
 
+    /// Begins a section without a heading, if a question or a goal has ended the last one.
+    fn pass_task(&mut self) {
+        if self.section().question.is_some() || self.section().has_goal {
+            self.start_section(Vec::new());
+        }
+    }
+
     fn add_prose(&mut self, prose: Prose, figures: Vec<(u32, String)>) -> Result<(), String> {
         match prose {
             Prose::Element { tag: "h1", .. } if !self.lesson.title.is_empty() => {
@@ -86,9 +98,7 @@ impl Reader {
             }
             Prose::Element { tag: "h2", children, .. } => self.start_section(children),
             prose => {
-                if self.section().question.is_some() {
-                    self.start_section(Vec::new());
-                }
+                self.pass_task();
                 self.section().body.push(prose);
             }
         }
@@ -100,24 +110,45 @@ impl Reader {
     fn add_block(&mut self, line: u32, info: &str, text: &str) -> Result<(), ScriptError> {
         let (kind, id) = split_word(info);
         let lines = (line + 1..).zip(text.lines().map(str::trim)).filter(|it| !it.1.is_empty());
+        let lines: Vec<_> = lines.collect();
         let mut stop = Stop { id: id.into(), line, ..Stop::default() };
         match kind {
-            "ask" => return self.add_question(line, id, lines),
+            "ask" | "goal" => return self.add_task(kind, line, id, &lines),
+            "solution" => {
+                self.secret_lines.extend(line..=line + 1 + text.lines().count() as u32);
+                let goal = self.run().goal.as_mut().filter(|it| it.solution.is_empty());
+                let goal =
+                    goal.ok_or_else(|| at(line)("each solution follows a goal of its own".into()))?;
+                lines.iter().for_each(|(line, text)| put_line(&mut goal.solution, *line, text));
+                return Ok(());
+            }
             "setup" if self.run().stops.is_empty() => Ok(()),
-            "setup" => Err("the setup comes before the first stop".into()),
-            "run" | "switch" if self.section().heading.is_empty() || self.section().is_stop => {
+            "setup" | "switch"
+                if self.switch_line > 0 || kind == "switch" && self.lines.len() > 1 =>
+            {
+                Err("a lesson with a switch has no other switch, and only one setup".into())
+            }
+            "setup" if self.lines.len() == RUNS_MAX => Err("a file has at most 20 setups".into()),
+            "run" | "switch" | "setup"
+                if self.section().heading.is_empty() || self.section().is_stop =>
+            {
                 Err(format!("each {kind} block needs a heading of its own, which begins with ##"))
             }
+            "run" | "switch" if self.run().goal.is_some() => {
+                Err("a goal ends its run: begin the next one with a setup block".into())
+            }
             "run" => Ok(()),
-            "switch" if self.switch_line > 0 => Err("a lesson has at most one switch".into()),
-            "switch" => {
+            "switch" | "setup" => {
                 self.start_run();
-                (self.section().run, self.section().stop, self.switch_line) = (1, None, line);
+                (self.section().run, self.section().stop) = (self.lines.len() - 1, None);
+                self.switch_line = if kind == "switch" { line } else { 0 };
                 Ok(())
             }
-            _ => Err("a block begins with ```setup, ```run, ```ask or ```switch; \
+            _ => Err(
+                "a block begins with ```setup, ```run, ```ask, ```switch, ```goal or ```solution; \
                       ```text shows its lines to the reader"
-                .into()),
+                    .into(),
+            ),
         }
         .map_err(at(line))?;
         for (line, text) in lines {
@@ -148,8 +179,10 @@ impl Reader {
             ("setup", "checks") => lesson.properties = rest.into(),
             ("setup", "violates") => lesson.violates = rest.into(),
             ("setup", "cluster") => {
-                lesson.is_large = choose(&name, &[("small", false), ("large", true)])?;
+                self.run().is_large = choose(&name, &[("small", false), ("large", true)])?;
             }
+            ("setup", "homework") => lesson.is_homework = true,
+            ("setup", "given") if name == "random" => self.run().has_random_logs = true,
             ("setup", "style") => {
                 use Style::{Article, Classroom, Story};
                 let styles = [("article", Article), ("story", Story), ("classroom", Classroom)];
@@ -246,38 +279,30 @@ impl Reader {
         Ok(())
     }
 
-    fn add_question<'a>(
+    fn add_task(
         &mut self,
+        kind: &str,
         line: u32,
         id: &str,
-        lines: impl Iterator<Item = (u32, &'a str)>,
+        lines: &Lines<'_>,
     ) -> Result<(), ScriptError> {
-        let mut question = Question { line, decided_at: id.into(), ..Question::default() };
-        for (line, text) in lines {
-            match (split_word(text), question.answers.last_mut()) {
-                (("-" | "*" | "–" | "—" | "•", text), _) => {
-                    question.answers.push(Answer { line, text: text.into(), ..Answer::default() });
-                }
-                (("if" | "If", claim), Some(answer)) if answer.claim.is_empty() => {
-                    (answer.line, answer.claim) = (line, claim.trim_end_matches('.').into());
-                }
-                (_, Some(answer)) => answer.reason += &format!(" {text}"),
-                (_, None) => question.text += &format!(" {text}"),
-            }
-        }
-        if let Some(answer) = question.answers.iter().find(|it| it.claim.is_empty()) {
-            return Err(at(answer.line)(ASK.into()));
-        }
-        if question.text.is_empty() || !(2..=ANSWERS_MAX).contains(&question.answers.len()) {
-            return Err(at(line)(format!("a question has a text and 2 to 9 answers; {ASK}")));
-        }
         if self.lesson.style != Style::Article || self.section().stop.is_none() {
-            return Err(at(line)("a question belongs below a stop of an article".into()));
+            let reason = "a question or a goal belongs below a stop: a heading with a ```run block";
+            return Err(at(line)(reason.into()));
         }
-        if self.section().question.is_some() {
-            self.start_section(Vec::new());
+        self.pass_task();
+        if kind == "ask" {
+            let question = Question::parse(line, id, lines)?;
+            self.secret_lines.extend(question.answers.iter().flat_map(|it| &it.reason_lines));
+            self.section().question = Some(question);
+            return Ok(());
         }
-        self.section().question = Some(question);
+        let is_free = self.switch_line == 0 && self.run().goal.is_none();
+        if !is_free || self.run().stops.last().is_some_and(|it| it.cues != [Cue::Mark]) {
+            let reason = "a run has one goal, below a stop without \"show\", and no switch";
+            return Err(at(line)(reason.into()));
+        }
+        (self.run().goal, self.section().has_goal) = (Some(Goal::parse(line, lines)?), true);
         Ok(())
     }
 
@@ -291,7 +316,7 @@ impl Reader {
                 let reason = "a run needs a stop: a heading with ##, and a ```run block below it";
                 return Err(at(self.switch_line.max(1))(reason.into()));
             }
-            if !commands.is_empty() {
+            if !commands.is_empty() || self.switch_line == 0 {
                 // The wait makes a reader's next command newer than the last stop.
                 script = commands.join("\n") + "\nwait 10 us";
             }
@@ -300,18 +325,21 @@ impl Reader {
             (run.script, run.options) = (script.clone(), ScriptFile::parse(&options.join("\n"))?);
         }
         let Self { mut lesson, figures, switch_line, .. } = self;
-        for (index, run) in lesson.runs.iter().enumerate() {
-            Script::parse(&run.script)?.check_nodes(lesson.options(index, 0)?.nodes)?;
-        }
         if switch_line > 0 && lesson.switch.is_none() {
             return Err(at(switch_line)("name the switch, such as: rule Vote once".into()));
         }
-        if lesson.lacks_rule(&lesson.options(0, 0)?) {
+        let mut options = Vec::new();
+        for (index, run) in lesson.runs.iter().enumerate() {
+            options.push(lesson.options(index, 0)?);
+            check_run(run, &options[index])?;
+        }
+        if lesson.lacks_rule(&options[0]) {
             return Err(at(switch_line)("a rule needs an option that switches it off".into()));
         }
         if let [first, second] = &lesson.runs[..]
+            && switch_line > 0
             && first.script == second.script
-            && lesson.options(0, 0)? == lesson.options(1, 0)?
+            && options[0] == options[1]
         {
             return Err(at(switch_line)("a choice needs an option, or commands of its own".into()));
         }
@@ -324,48 +352,86 @@ impl Reader {
         // An article's reader has that paragraph on screen already.
         let about = if lesson.style == Style::Article { "" } else { &lesson.about };
         for section in &mut lesson.sections {
-            complete(section, &mut lesson.runs[section.run].stops, about)?;
+            if let Some(question) =
+                section.question.as_ref().filter(|it| it.takes_several && !lesson.is_homework)
+            {
+                return Err(at(question.line)("only homework takes several answers".into()));
+            }
+            let options = &options[section.run];
+            complete(section, &mut lesson.runs[section.run].stops, about, options)?;
         }
         Ok(lesson)
     }
 }
 
+/// Checks the nodes and the claims in the commands and the goal of a run.
+fn check_run(run: &LessonRun, options: &Options) -> Result<(), ScriptError> {
+    Script::parse(&run.script)?.check(options)?;
+    if run.has_random_logs
+        && (options.voters < 3 || options.initial_shards > 1 || !options.given.is_empty())
+    {
+        let reason =
+            "random logs need one shard with at least three voters, and no other given line";
+        return Err(at(run.stops[0].line)(reason.into()));
+    }
+    let Some(Goal { items, solution, .. }) = &run.goal else { return Ok(()) };
+    let stops = Known { stops: &run.stops, facts: &[] };
+    items.iter().try_for_each(|it| check(&it.claim, options, stops).map_err(at(it.line)))?;
+    Script::parse(solution)?.check(options)
+}
+
+/// A text without its notes and these lines. All other lines keep their numbers.
+fn without_secrets(text: &str, notes: &[std::ops::Range<usize>], lines: &[u32]) -> String {
+    let mut line = 1;
+    let is_kept = |&(place, character): &(usize, char)| {
+        line += u32::from(character == '\n');
+        character == '\n' || !(lines.contains(&line) || notes.iter().any(|it| it.contains(&place)))
+    };
+    text.char_indices().filter(is_kept).map(|it| it.1).collect()
+}
+
 /// Gives a section's words to its stop, and checks its question.
-fn complete(section: &mut Section, stops: &mut [Stop], about: &str) -> Result<(), ScriptError> {
+fn complete(
+    section: &mut Section,
+    stops: &mut [Stop],
+    about: &str,
+    options: &Options,
+) -> Result<(), ScriptError> {
     let Some(index) = section.stop else { return Ok(()) };
     if section.is_stop {
         let details = Prose::caption(&section.body);
         let details = if details.is_empty() { about } else { details.trim() }.into();
         stops[index].words = Words::Own { text: Prose::caption(&section.heading), details };
     }
-    let Some(Question { line, text, decided_at, answers }) = &mut section.question else {
+    let Some(Question { line, text, decided_at, script, answers, .. }) = &mut section.question
+    else {
         return Ok(());
     };
-    let is_it = |at: &usize| decided_at.is_empty() || stops[*at].id == *decided_at;
-    let deciding = (index + 1..stops.len()).find(is_it).ok_or_else(|| {
-        let name = if decided_at.is_empty() { String::new() } else { format!(" \"{decided_at}\"") };
-        at(*line)(format!(
-            "no stop{name} follows in this run, at which the answer could be decided"
-        ))
-    })?;
+    let deciding = match decided_at.as_str() {
+        "" if script.is_empty() => Some((index + 1).min(stops.len() - 1)),
+        "" => Some(index),
+        id => (index..stops.len()).find(|at| stops[*at].id == id),
+    };
+    let missing = || at(*line)(format!("no stop \"{decided_at}\" follows in this run"));
+    let deciding = deciding.ok_or_else(missing)?;
+    Script::parse(script)?.check(options)?;
     decided_at.clone_from(&stops[deciding].id);
-    let check = |text: &str, stop| {
+    let check_figures = |text: &str, stop| {
         names_in(text).try_for_each(|name| known(stops, Some(stop)).figure(name).map(drop))
     };
-    check(text, index).map_err(at(*line))?;
-    for Answer { line, text, claim, reason } in answers {
-        let claimed = holds(claim, known(stops, Some(deciding)));
-        claimed.and(check(text, index)).and(check(reason, deciding)).map_err(at(*line))?;
+    check_figures(text, index).map_err(at(*line))?;
+    for Item { line, text, claim, reason, .. } in answers {
+        let claimed = check(claim, options, known(stops, Some(deciding)));
+        claimed
+            .and(check_figures(text, index))
+            .and(check_figures(reason, deciding))
+            .map_err(at(*line))?;
     }
     Ok(())
 }
 
 fn known(stops: &[Stop], last: Option<usize>) -> Known<'_> {
     Known { stops: &stops[..last.map_or(0, |it| it + 1)], facts: &[] }
-}
-
-fn split_word(text: &str) -> (&str, &str) {
-    text.split_once(char::is_whitespace).map_or((text, ""), |(word, rest)| (word, rest.trim()))
 }
 
 fn choose<T: Copy>(name: &str, all: &[(&str, T)]) -> Result<T, String> {

@@ -40,10 +40,6 @@ pub struct Commentary {
     pub holds_timers: bool,
     /// The requests of a lesson or of commands, unless the run has a load.
     pub client: Option<ClientHistory>,
-    /// The challenge that the run belongs to.
-    pub challenge: Option<ChallengeView>,
-    /// The nodes that count as upgraded, if that challenge asks for it.
-    pub upgraded: Vec<u16>,
 }
 
 /// Which run of a lesson this is.
@@ -52,26 +48,12 @@ pub struct Commentary {
 #[serde(rename_all = "camelCase")]
 #[non_exhaustive]
 pub struct LessonView {
-    /// 1 for the run after the lesson's switch, and otherwise 0.
+    /// Its position among the runs of the lesson's file.
     pub run: usize,
-    /// Whether it has had no commands but those of the lesson.
+    /// Whether it has had no commands but those of the lesson, and has not reached a goal.
     pub is_followed: bool,
-}
-
-/// A challenge, as the page shows it.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
-#[cfg_attr(feature = "types", derive(ts_rs::TS), ts(rename = "Challenge"))]
-pub struct ChallengeView {
-    /// Its name in links.
-    pub(crate) name: &'static str,
-    /// Its task in a few words.
-    pub(crate) title: &'static str,
-    /// Its task in a sentence.
-    pub(crate) goal: &'static str,
-    /// How the test measures it.
-    pub(crate) method: &'static str,
-    /// What helps.
-    pub(crate) hint: &'static str,
+    /// Whether it has reached its goal, so that the reader makes the moves.
+    pub is_turn: bool,
 }
 
 /// What the commentary depends on, besides the cluster.
@@ -79,21 +61,12 @@ pub(crate) struct Context {
     /// Before this time, a script has its own captions, so the narrator adds only setbacks.
     pub(crate) authored_until: Time,
     pub(crate) phase: PhaseState,
-    pub(crate) goal: Option<Goal>,
     pub(crate) reading: Reading,
     /// The run of a lesson that has an article.
     pub(crate) lesson_run: Option<usize>,
     pub(crate) rule_off: Option<String>,
     /// Finds the lesson that explains a topic.
     pub(crate) lesson_about: fn(Topic) -> Option<(&'static str, &'static str)>,
-}
-
-/// The goal of a challenge. It replaces the sentences before the reader's first command.
-pub(crate) struct Goal {
-    pub(crate) challenge: ChallengeView,
-    pub(crate) began: Time,
-    /// The time of that command.
-    pub(crate) own_from: Option<Time>,
 }
 
 /// What the running phase waits for.
@@ -171,15 +144,7 @@ impl Narrator {
         let is_narrated =
             headline.as_ref().is_none_or(|it| it.told.is_some() || it.caption.statement.is_some());
 
-        let is_shown = |line: &Line| {
-            let from = context.goal.as_ref().map_or(Some(Time::ZERO), |goal| goal.own_from);
-            from.is_some_and(|from| line.caption.shown_ns >= Some(from.as_nanos()))
-        };
-        let earlier = context
-            .goal
-            .iter()
-            .map(Goal::line)
-            .chain(captions.into_iter().chain(steps).filter(is_shown));
+        let earlier = captions.into_iter().chain(steps);
         let headline_ns = headline.as_ref().and_then(|it| it.caption.shown_ns);
         let all = earlier.filter(|it| Some(&it.caption.id) != id.as_ref()).chain(headline);
         let requests = self.requests.history();
@@ -208,24 +173,17 @@ impl Narrator {
             is_narrated,
             owes_answer: self.owes_answer(),
             split_entry: self.changes.split_entry.clone(),
-            challenge: context.goal.as_ref().map(|goal| goal.challenge),
-            upgraded: Vec::new(),
             awaited_node: context.phase.awaited_node.map(|node| node.0),
-            lesson: context
-                .lesson_run
-                .map(|run| LessonView { run, is_followed: self.is_in_lesson() }),
+            lesson: context.lesson_run.map(|run| LessonView {
+                run,
+                is_followed: self.is_in_lesson(),
+                is_turn: self.turn.is_some(),
+            }),
             rule_off: context.rule_off.clone(),
             client: requests
                 .filter(|it| past.is_some() || !it.is_empty())
                 .map(|it| ClientHistory::of(&it, view)),
         }
-    }
-}
-
-impl Goal {
-    pub(super) fn line(&self) -> Line {
-        let sentence = Sentence::new(Topic::Goal, self.challenge.goal, self.challenge.method);
-        Line::of_sentence(Topic::Goal.name().into(), sentence, Part::Story(0), self.began)
     }
 }
 

@@ -24,21 +24,6 @@ const PHASE_MAX: Duration = Duration::from_secs(3);
 pub struct Reading {
     /// Since when the cluster has only been serving while the page waits for a click. That time ages no sentence.
     waiting_since_ns: Option<u64>,
-    /// The last test of a challenge.
-    test: Option<TestResult>,
-}
-
-/// The state of a test, and the moment at which it has left the run.
-#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
-#[cfg_attr(feature = "types", derive(ts_rs::TS))]
-#[serde(rename_all = "camelCase")]
-struct TestResult {
-    /// `None` while it runs.
-    has_passed: Option<bool>,
-    /// The text of its last check.
-    text: String,
-    digest: String,
-    time_ns: u64,
 }
 
 impl Narrator {
@@ -52,8 +37,6 @@ impl Narrator {
         context: &Context,
     ) -> Option<Line> {
         let ranked = [
-            test_result(view, &context.reading),
-            context.goal.as_ref().filter(|it| it.own_from.is_none()).map(super::Goal::line),
             steps
                 .last()
                 .filter(|step| self.is_news(step, captions.last(), holds_timers, view, context))
@@ -84,20 +67,6 @@ impl Narrator {
         let newest_ns = newest.and_then(|it| it.caption.shown_ns);
         is_recent && newest_ns.is_none_or(|ns| ns + u64::from(self.is_overtaken) <= at.as_nanos())
     }
-}
-
-fn test_result(view: &View, reading: &Reading) -> Option<Line> {
-    let test = reading
-        .test
-        .as_ref()
-        .filter(|it| (&it.digest, it.time_ns) == (&view.digest, view.time_ns))?;
-    let (id, opening) = match test.has_passed {
-        None => ("test-testing", "Testing…"),
-        Some(true) => ("test-passed", "**Solved.**"),
-        Some(false) => ("test-failed", "**Not yet.**"),
-    };
-    let sentence = Sentence::new(Topic::None, format!("{opening} {}", test.text), "");
-    Some(Line::of_sentence(id.into(), sentence, Part::Unlisted, Time::from_nanos(view.time_ns)))
 }
 
 /// Says why a script does not continue, unless an outage explains it.

@@ -29,20 +29,20 @@ use std::time::Duration;
 
 use crate::cluster::Cluster;
 use crate::command::Command;
-use crate::lesson::Facts;
+use crate::lesson::{Facts, Known};
 use crate::observer::ClusterHistory;
 use crate::phase::PhasePlan;
 use crate::stage::{Call, Exchange, Past, Subject, Which};
 use crate::topic::Topic;
 use crate::view::{CaptionView, View};
-pub use commentary::{ChallengeView, Commentary, LessonView};
-pub(crate) use commentary::{Context, Goal, PhaseState};
+pub use commentary::{Commentary, LessonView};
+pub(crate) use commentary::{Context, PhaseState};
 pub use headline::Reading;
 pub(crate) use nodes::Nodes;
 use outline::Occurrence;
 pub(crate) use outline::Outline;
 pub use phases::CaptionTimes;
-use shardscope_core::event::Event;
+use shardscope_core::event::{Event, EventKind};
 use shardscope_core::id::NodeId;
 use shardscope_core::runtime::Time;
 use split::SplitEntry;
@@ -60,8 +60,14 @@ pub(crate) struct Narrator {
     told: Vec<ToldStep>,
     /// The number of steps so far.
     count: u64,
-    /// `None` without a scenario, and after a command that is not in its script.
+    /// `None` without a scenario, after a command that is not in its script, and in the reader's turn.
     outline: Option<Outline>,
+    /// When the reader of an exercise has taken over, and the outline that has ended then.
+    turn: Option<(Turn, Outline)>,
+    /// The number of commands so far.
+    commands: usize,
+    /// The facts that accumulate between stops.
+    so_far: Facts,
     phases: phases::Phases,
     /// The end of a phase, until `update` has looked at its result.
     phase_end: Option<PhaseStep>,
@@ -95,6 +101,14 @@ struct ToldStep {
     /// The call at whose event it was told.
     call: Option<Call>,
     sentence: Sentence,
+}
+
+/// The beginning of a reader's turn.
+#[derive(Clone, Copy)]
+pub(crate) struct Turn {
+    pub(crate) time: Time,
+    /// The number of commands before it.
+    pub(crate) commands: usize,
 }
 
 /// When a sentence of the story appears, and when its picture is clearest.
@@ -152,9 +166,29 @@ impl Narrator {
         self.told.iter().filter(|told| told.is_story()).map(picture).collect()
     }
 
-    /// The facts at each stop of the outline.
-    pub(crate) fn facts(&self) -> &[Option<Facts>] {
-        self.outline.as_ref().map_or(&[], |it| &it.facts)
+    /// The stops of the outline, and the facts of those that the run has reached.
+    pub(crate) fn known(&self) -> Option<Known<'_>> {
+        self.outline.as_ref().or(self.turn.as_ref().map(|it| &it.1)).map(Outline::known)
+    }
+
+    pub(crate) fn facts_now(&self, cluster: &Cluster, history: &ClusterHistory) -> Facts {
+        self.so_far.at_present(self.requests.last(), cluster, history)
+    }
+
+    pub(crate) fn turn(&self) -> Option<Turn> {
+        self.turn.as_ref().map(|it| it.0)
+    }
+
+    pub(crate) fn has_load(&self) -> bool {
+        self.requests.has_load()
+    }
+
+    /// Ends the outline if it has given all its commands, and a goal follows.
+    fn begin_turn(&mut self, needs_marks: bool, cluster: &Cluster) {
+        if let Some(outline) = self.outline.take_if(|it| it.is_at_goal(needs_marks)) {
+            self.turn =
+                Some((Turn { time: cluster.runtime.now(), commands: self.commands }, outline));
+        }
     }
 
     /// Notes what a command may destroy.
@@ -174,7 +208,11 @@ impl Narrator {
     ) {
         self.is_overtaken = true;
         self.phases.is_authored |= command.is_narration() && *command != Command::Mark;
-        self.outline.take_if(|outline| !outline.expects(command));
+        if self.outline.as_mut().is_some_and(|outline| !outline.expects(command)) {
+            self.begin_turn(false, cluster);
+            self.outline = None;
+        }
+        self.commands += 1;
         if cluster.holds_timers() {
             self.past.get_or_insert_default();
         }
@@ -199,6 +237,7 @@ impl Narrator {
         self.offer(step, cluster);
         self.reach(Occurrence::Command(command), cluster);
         self.tell_stops(cluster, history);
+        self.begin_turn(true, cluster);
     }
 
     /// Notes an event. `cluster` is in the state after all events of this instant.
@@ -209,6 +248,7 @@ impl Narrator {
                 past.calls.note(&event.kind, cluster);
             }
         }
+        self.note_facts(&event.kind, cluster);
         let will_delete = |node| relocation::will_delete(node, PhasePlan::CHILD, cluster);
         if cluster.options.supports_phases()
             && let Some((phase, step)) = self.phases.note(&event.kind, &will_delete)
@@ -240,6 +280,18 @@ impl Narrator {
         self.reach(Occurrence::Event(&event.kind), cluster);
         if let Some(step) = self.outline.as_ref().and_then(|_| Outline::step_of(event)) {
             self.select(&step, None, cluster);
+        }
+    }
+
+    fn note_facts(&mut self, event: &EventKind, cluster: &Cluster) {
+        if event.is_major() {
+            self.so_far.note(event.name(), event.node());
+        }
+        if let Some((node, accepts)) = outline::answer(event, self.current_call()) {
+            self.so_far.answers.insert(node, accepts);
+        }
+        if self.outline.is_some() {
+            self.so_far.note_scan(event, cluster);
         }
     }
 
@@ -316,6 +368,14 @@ impl Narrator {
 
     /// Tells a step, unless the scenario leaves it out.
     fn select(&mut self, step: &Step, phase: Option<u8>, cluster: &Cluster) {
+        let mut sentence = wording::of(step);
+        let nodes = sentence.nodes.iter().map(Some);
+        for node in nodes.chain(sentence.nodes.iter().next().is_none().then_some(None)) {
+            self.so_far.note(sentence.topic.name(), node);
+        }
+        if let Step::Request(read @ Exchange { missed_value: Some(_), .. }, _) = *step {
+            self.so_far.stale_read.get_or_insert(read);
+        }
         if self.reach(Occurrence::Step(step), cluster) || self.is_in_lesson() {
             return;
         }
@@ -327,7 +387,6 @@ impl Narrator {
             }
             _ => Part::Passing,
         };
-        let mut sentence = wording::of(step);
         let entry = || sentence.subject?.find_entry(cluster);
         if sentence.topic == Topic::ProposeSplit && entry().is_none() {
             // A leader that is handing over refuses its own proposal.
@@ -374,7 +433,8 @@ impl Narrator {
     /// Tells the stops that this instant has reached. Their figures need the history of all its events.
     fn tell_stops(&mut self, cluster: &Cluster, history: &ClusterHistory) {
         while let Some(outline) = &mut self.outline
-            && let Some((id, mut sentence, call)) = outline.tell(&self.requests, cluster, history)
+            && let Some((id, mut sentence, call)) =
+                outline.tell(&mut self.so_far, &self.requests, cluster, history)
         {
             if sentence.topic == Topic::Crash && self.changes.is_under_way() {
                 // What matters is how far the change has come.

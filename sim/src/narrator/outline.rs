@@ -33,9 +33,7 @@ pub(crate) struct Outline {
     /// For each stop, the number of its cues that have come.
     progress: Vec<usize>,
     /// Those of each stop that the run has reached.
-    pub(crate) facts: Vec<Option<Facts>>,
-    /// The facts that accumulate between stops.
-    so_far: Facts,
+    facts: Vec<Option<Facts>>,
     /// The last cue that has come, and the number of the newest event then. Two steps can report the same election.
     last: Option<(Cue, u64)>,
     /// The stops that this instant has reached, until they are told.
@@ -61,7 +59,6 @@ impl Outline {
             given: 0,
             progress: vec![0; stops],
             facts: vec![None; stops],
-            so_far: Facts::default(),
             last: None,
             reached: VecDeque::new(),
             clocks_ahead: Nodes::default(),
@@ -70,6 +67,17 @@ impl Outline {
 
     fn script(&self) -> &LessonRun {
         &self.lesson.runs[self.run]
+    }
+
+    pub(super) fn known(&self) -> Known<'_> {
+        Known { stops: &self.script().stops, facts: &self.facts }
+    }
+
+    /// Whether the run has a goal, and has had all commands of its file. A link can lack the last marks.
+    pub(super) fn is_at_goal(&self, needs_marks: bool) -> bool {
+        let LessonRun { goal, commands, .. } = self.script();
+        goal.is_some()
+            && commands[self.given..].iter().all(|it| *it == Command::Mark && !needs_marks)
     }
 
     /// Whether the file tells all faults itself.
@@ -103,12 +111,6 @@ impl Outline {
         call: Option<&Call>,
         cluster: &Cluster,
     ) -> bool {
-        if let Occurrence::Event(event) = what {
-            self.so_far.note(event, cluster);
-            if let Some((node, accepts)) = answer(event, call) {
-                self.so_far.answers.insert(node, accepts);
-            }
-        }
         let Some(stop) = self.advance(what, call, cluster) else { return false };
         let (of_step, node) = match what {
             Occurrence::Step(step) => (Some(wording::of(step)), None),
@@ -182,17 +184,19 @@ impl Outline {
     /// Takes the facts of the next stop that was reached, and returns its id, its sentence and its call.
     pub(super) fn tell(
         &mut self,
+        so_far: &mut Facts,
         requests: &Requests,
         cluster: &Cluster,
         history: &ClusterHistory,
     ) -> Option<(String, Sentence, Option<Call>)> {
         let Reached { stop: at, node, of_step, call } = self.reached.pop_front()?;
-        self.so_far.node = node;
-        self.facts[at] = Some(self.so_far.take(requests.last(), cluster, history));
+        so_far.node = node;
+        self.facts[at] = Some(so_far.at_present(requests.last(), cluster, history));
+        so_far.forget_events();
         let stops = &self.script().stops;
         let (stop, known) = (&stops[at], Known { stops: &stops[..=at], facts: &self.facts });
         let (text, details) = match &stop.words {
-            Words::None => return self.tell(requests, cluster, history),
+            Words::None => return self.tell(so_far, requests, cluster, history),
             Words::OfStep => return Some((stop.id.clone(), of_step?, call)),
             Words::Own { text, details } => (text, details),
         };
@@ -252,7 +256,7 @@ impl Outline {
 }
 
 /// The node that answers an AppendEntries or a RequestVote in this event, and whether it accepts.
-fn answer(event: &EventKind, call: Option<&Call>) -> Option<(NodeId, bool)> {
+pub(super) fn answer(event: &EventKind, call: Option<&Call>) -> Option<(NodeId, bool)> {
     use shardscope_core::traffic::MessageKind::{Append, Vote};
     let EventKind::MessageSent { kind: Append | Vote, reply: true, .. } = event else {
         return None;

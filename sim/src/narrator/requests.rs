@@ -41,7 +41,7 @@ impl Requests {
 
     /// The request that was given last.
     pub(super) fn last(&self) -> Option<Exchange> {
-        self.history()?.into_iter().max_by_key(|it| it.since)
+        self.answered.iter().chain(&self.pending).copied().max_by_key(|it| it.since)
     }
 
     pub(super) fn has_load(&self) -> bool {

@@ -13,7 +13,7 @@ type Rule = fn(&StartingState, &[StartingState]) -> Option<String>;
 const RULES: [Rule; 6] = [terms_rise, logs_match, one_leader, vote, leaders_won, commit];
 
 impl Options {
-    pub(super) fn check_given(&self) -> Result<(), String> {
+    pub(crate) fn check_given(&self) -> Result<(), String> {
         for (at, given) in self.given.iter().enumerate() {
             let (node, voters) = (given.node, self.voters);
             let mut keys = given.log.iter().filter_map(|it| Some(it.write?.0));

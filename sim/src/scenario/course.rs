@@ -5,7 +5,6 @@ use std::cell::RefCell;
 
 use serde::Serialize;
 
-use super::CHALLENGES;
 use crate::topic::Topic;
 use shardscope_core::plant::Plant;
 
@@ -18,6 +17,7 @@ thread_local!(static ADDED: RefCell<Vec<(String, String)>> = const { RefCell::ne
 /// A line of the contents.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[cfg_attr(feature = "types", derive(ts_rs::TS))]
+#[serde(rename_all = "camelCase")]
 #[non_exhaustive]
 pub struct CourseUnit {
     /// The title of its chapter.
@@ -26,6 +26,8 @@ pub struct CourseUnit {
     pub name: &'static str,
     /// Its question or its task.
     pub title: &'static str,
+    /// Whether the reader makes the moves.
+    pub is_exercise: bool,
     /// The text after its link.
     #[serde(skip)]
     pub(super) about: &'static str,
@@ -35,16 +37,9 @@ pub struct CourseUnit {
 }
 
 impl CourseUnit {
-    /// The lessons, the four phases and the challenges, in their order.
+    /// The lessons, the four phases and the exercises, in their order.
     pub fn all() -> impl Iterator<Item = Self> {
-        let challenges = CHALLENGES.iter().map(|it| Self {
-            chapter: "Challenges",
-            name: it.name(),
-            title: it.view().title,
-            about: "",
-            path: "",
-        });
-        Self::listed().filter(|it| !it.path.starts_with("scenarios/")).chain(challenges)
+        Self::listed().filter(|it| !it.path.starts_with("scenarios/"))
     }
 
     pub(super) fn listed() -> impl Iterator<Item = Self> {
@@ -55,8 +50,9 @@ impl CourseUnit {
             let (path, about) = rest.split_once(')')?;
             // The four phases have a page of the manual instead of a file.
             let path = if path.starts_with("../") { "" } else { path };
-            let name = path.trim_start_matches("scenarios/").trim_end_matches(".md");
-            Some(Self { chapter, name, title, about: about.trim(), path })
+            let name = path.rsplit('/').next()?.trim_end_matches(".md");
+            let is_exercise = path.starts_with("exercises/");
+            Some(Self { chapter, name, title, is_exercise, about: about.trim(), path })
         })
     }
 
@@ -69,6 +65,7 @@ impl CourseUnit {
     #[must_use]
     pub fn of_run(name: &str) -> Option<Self> {
         let first = name.strip_suffix(super::OFF).unwrap_or(name);
+        let first = first.split_once(super::NUMBERED).map_or(first, |it| it.0);
         let mut files = Self::listed().filter(|it| !it.path.is_empty());
         files.find(|it| it.name == first || it.second_name() == Some(name))
     }

@@ -1,14 +1,11 @@
-//! Scenarios: the runs of the lessons' files, the four phases with their load, the challenges, and the course.
+//! Scenarios: the runs of the lessons' files, the four phases with their load, and the course.
 
-mod challenges;
 mod course;
 mod load;
 mod manual_changes;
 mod of_file;
 mod phases;
 
-pub(crate) use challenges::Requirement;
-pub use challenges::{CHALLENGES, Challenge};
 pub use course::CourseUnit;
 pub(crate) use course::lesson_about;
 pub use load::{HotKeys, Load};
@@ -17,3 +14,5 @@ pub(crate) use phases::Phases;
 
 /// Ends the name of a lesson in the link to its second run.
 const OFF: &str = "-off";
+/// Stands between the name of a file and the number of a run that has its own setup.
+const NUMBERED: char = '.';

@@ -3,9 +3,9 @@
 use std::rc::Rc;
 
 use super::course::rule_of;
-use super::{CourseUnit, OFF};
+use super::{CourseUnit, NUMBERED, OFF};
 use crate::error::ScriptError;
-use crate::lesson::{Lesson, Style};
+use crate::lesson::{Goal, Lesson, Style, digest_of, random_logs};
 use crate::options::Options;
 use crate::view::ScenarioView;
 
@@ -18,12 +18,10 @@ const BENEFITS: &str = "Speed it up";
 #[derive(Clone, Debug)]
 pub struct Scenario {
     pub(crate) lesson: Rc<Lesson>,
-    /// 1 for the run after the file's switch, and otherwise 0.
+    /// Its position among the runs of that file.
     pub(crate) run: usize,
     /// Its line in the contents; `None` if it is not built in.
     unit: Option<CourseUnit>,
-    /// The file, unless it is built in.
-    text: String,
 }
 
 impl Scenario {
@@ -32,8 +30,16 @@ impl Scenario {
     pub fn named(name: &str) -> Option<Self> {
         let unit = CourseUnit::of_run(name)?;
         let lesson = Rc::new(Lesson::parse(&unit.text()?).ok()?);
-        Self { lesson, run: 0, unit: Some(unit), text: String::new() }
-            .with_run(usize::from(name != unit.name))
+        Self { lesson, run: 0, unit: Some(unit) }.with_name(name)
+    }
+
+    fn with_name(&self, name: &str) -> Option<Self> {
+        self.runs().find(|it| it.name() == name)
+    }
+
+    /// All runs of the same file.
+    pub(crate) fn runs(&self) -> impl Iterator<Item = Self> {
+        (0..).map_while(|run| self.with_run(run))
     }
 
     /// The first run of a lesson's file.
@@ -41,7 +47,7 @@ impl Scenario {
     /// # Errors
     /// [`ScriptError`] names a line with a mistake.
     pub fn parse(text: &str) -> Result<Self, ScriptError> {
-        Ok(Self { lesson: Rc::new(Lesson::parse(text)?), run: 0, unit: None, text: text.into() })
+        Ok(Self { lesson: Rc::new(Lesson::parse(text)?), run: 0, unit: None })
     }
 
     /// The scenario that these options follow. The page's module knows only those whose files it has been given.
@@ -49,7 +55,7 @@ impl Scenario {
     pub fn of(options: &Options) -> Option<Self> {
         let scenario = match options.lesson.as_str() {
             "" => Self::named(&options.scenario)?,
-            text => Self::parse(text).ok()?.with_run(usize::from(options.scenario != OWN))?,
+            text => Self::parse(text).ok()?.with_name(&options.scenario)?,
         };
         // Some recordings name the first run, and differ from it only by their options.
         if scenario.lesson.lacks_rule(options) { scenario.with_run(1) } else { Some(scenario) }
@@ -67,7 +73,7 @@ impl Scenario {
         })
     }
 
-    /// The first run of the same file, or with 1 the second.
+    /// Another run of the same file. The first one is 0.
     #[must_use]
     pub fn with_run(&self, run: usize) -> Option<Self> {
         (run < self.lesson.runs.len()).then(|| Self { run, ..self.clone() })
@@ -79,6 +85,7 @@ impl Scenario {
         let first = self.unit.map_or(OWN, |it| it.name);
         match self.unit.and_then(CourseUnit::second_name) {
             _ if self.run == 0 => first.into(),
+            _ if self.lesson.switch.is_none() => format!("{first}{NUMBERED}{}", self.run + 1),
             Some(second) => second.into(),
             None => format!("{first}{OFF}"),
         }
@@ -87,8 +94,31 @@ impl Scenario {
     /// The options of its run.
     #[must_use]
     pub fn options(&self, seed: u64) -> Options {
-        let options = self.lesson.options(self.run, seed).expect("they were checked with the file");
-        Options { scenario: self.name(), lesson: self.text.clone(), ..options }
+        let Lesson { runs, switch, shared_text, .. } = &*self.lesson;
+        let mut options =
+            self.lesson.options(self.run, seed).expect("they were checked with the file");
+        let setup = if switch.is_some() { 0 } else { self.run };
+        if runs[setup].has_random_logs {
+            options.given = random_logs(&options, setup);
+        }
+        let lesson = if self.unit.is_some() { String::new() } else { shared_text.clone() };
+        Options { scenario: self.name(), lesson, ..options }
+    }
+
+    /// Its file as others get it: that of a homework lacks the solutions, the reasons and the author's notes.
+    #[must_use]
+    #[doc(hidden)]
+    pub fn shared_text(&self) -> &str {
+        &self.lesson.shared_text
+    }
+
+    /// Tells versions of that text apart.
+    pub(crate) fn digest(&self) -> String {
+        digest_of(self.shared_text()).to_string()
+    }
+
+    pub(crate) fn goal(&self) -> Option<&Goal> {
+        self.lesson.runs[self.run].goal.as_ref()
     }
 
     /// Its commands: see [`Script`](crate::Script).

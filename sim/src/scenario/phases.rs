@@ -7,7 +7,6 @@ use std::collections::BTreeSet;
 use std::fmt;
 use std::time::Duration;
 
-use super::challenges::{CHALLENGES, Challenge};
 use super::manual_changes::ManualChanges;
 use super::{CourseUnit, Scenario};
 use crate::cluster::Cluster;
@@ -60,16 +59,9 @@ impl Phases {
         // A replay needs no file, and the page's module has only those that it was given.
         let lacks_file =
             CourseUnit::of_run(&options.scenario).is_some_and(|it| it.text().is_none());
-        if !options.scenario.is_empty()
-            && scenario.is_none()
-            && !lacks_file
-            && Challenge::named(&options.scenario).is_none()
-        {
-            let names: Vec<&str> = CourseUnit::listed()
-                .map(|it| it.name)
-                .filter(|name| !name.is_empty())
-                .chain(CHALLENGES.iter().map(Challenge::name))
-                .collect();
+        if !options.scenario.is_empty() && scenario.is_none() && !lacks_file {
+            let names: Vec<&str> =
+                CourseUnit::listed().map(|it| it.name).filter(|name| !name.is_empty()).collect();
             let (unknown, names) = (&options.scenario, names.join(", "));
             return Err(format!(
                 "there is no scenario \"{unknown:.80}\"; the scenarios are {names}"

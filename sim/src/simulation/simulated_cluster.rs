@@ -11,10 +11,10 @@ use shardscope_engine::cluster::{ElectionSettings, RunLog, RunOptions, Simulated
 use shardscope_engine::history::OutageHistory;
 
 use super::operations::describe_completion;
-use super::{Simulation, observe};
+use super::{Futures, Simulation, observe};
 use crate::command::Command;
 use crate::error::{CommandError, Error, ScriptError};
-use crate::lesson::Lesson;
+use crate::lesson::{self, Known, Lesson};
 use crate::observer::Violation;
 use crate::options::Options;
 use crate::scenario::Scenario;
@@ -60,6 +60,10 @@ impl RunOptions for Options {
     fn warning(&self) -> Option<String> {
         let rule = Scenario::rule_off(Scenario::of(self).as_ref(), self)?;
         Some(format!("In this run, the rule “{rule}” is switched off."))
+    }
+
+    fn check_claim(&self, claim: &str) -> Result<(), String> {
+        lesson::check(claim, self, Known::NOTHING)
     }
 
     fn scenario(&self) -> Option<ScenarioView> {
@@ -148,6 +152,15 @@ impl SimulatedCluster for Simulation {
 
     fn operations(&self, span_ns: u64) -> OperationsView {
         self.operations(span_ns)
+    }
+
+    fn expect(&self, claim: &str) -> Result<(), String> {
+        let found = Futures::by_replays(self).judge(claim)?;
+        let text = found.text.trim_end_matches('.');
+        found
+            .holds
+            .then_some(())
+            .ok_or_else(|| format!("\"{claim}\" is false at {}. {text}", self.time()))
     }
 
     fn end_script(&mut self) {

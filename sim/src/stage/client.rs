@@ -116,6 +116,25 @@ impl Exchange {
         format!("{number}{} key {}{value}", self.operation.verb(), self.key)
     }
 
+    /// What has become of it, in a sentence.
+    pub(crate) fn describe(&self) -> String {
+        let (key, value) =
+            (self.key, self.value().map(|it| format!(" of {it}")).unwrap_or_default());
+        match (self.answer, self.missed_value) {
+            (Some(Answer::Value(old)), Some(new)) => {
+                let old = display_value(old);
+                format!(
+                    "The client has read {old} from key {key}, although it was told that {new} is written."
+                )
+            }
+            (Some(Answer::Value(found)), None) => {
+                format!("The client has read {} from key {key}.", display_value(found))
+            }
+            (Some(_), _) => format!("The client's {}{value} is done.", self.operation.verb()),
+            (None, _) => format!("The client's {}{value} has no answer.", self.operation.verb()),
+        }
+    }
+
     fn line(&self, view: &View) -> RequestLine {
         let waited_ns = view.time_ns - self.since.as_nanos();
         let (result, is_bad) = match (self.answer, self.missed_value) {

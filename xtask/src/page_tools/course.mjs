@@ -61,7 +61,7 @@ mkdirSync(join(folder, 'course/pictures'), { recursive: true });
 /** @type {Map<string, { file: string, links: string[], text: string }>} */
 const chapters = new Map();
 let head = '';
-for (const { chapter, name, title } of units.filter((it) => it.chapter !== 'Challenges')) {
+for (const { chapter, name, title } of units.filter((it) => !it.isExercise)) {
   const handout = await handoutOf(name);
   head = handout.slice(0, handout.indexOf('<body>'));
   const file = `${chapter.toLowerCase().replaceAll(/\W+/g, '-')}.html`;

@@ -13,7 +13,7 @@ use std::time::Duration;
 
 use clap::Args;
 use shardscope_engine::cluster::RunOptions as _;
-use shardscope_io::{harmless, read_at_most};
+use shardscope_io::harmless;
 use shardscope_sim::replay_study::{REPORT_SEEDS, ReplayStudy};
 use shardscope_sim::{
     Checkpoint, ComparedEvent, Difference, Event, Options, Recording, ReplayPlan, Report, Run,
@@ -27,6 +27,7 @@ use self::report::{
 };
 use crate::outputs::check_outputs;
 use crate::progress::with_progress;
+use crate::text_file::read_text;
 
 /// The end of the help text, with `program` as the command's name.
 #[must_use]
@@ -48,7 +49,7 @@ Exit codes:
   0  the run is the same as in the recording, or the script has ended; no property is violated
   1  the run differs, or a property is violated
   2  a file cannot be read or written, or the script did not do what it says: a command was refused or missed its
-     `at` time, or a split, move, merge, transfer or drain was not carried out
+     `at` time, an `expect` line was false, or a split, move, merge, transfer or drain was not carried out
 
 Examples:
   {program} script.txt         run a script, and say what happened
@@ -166,17 +167,6 @@ enum FileKind {
 /// Whether this text is a recording. No command of a script begins like JSON.
 fn is_recording(text: &str) -> bool {
     text.trim_start().starts_with(['{', '['])
-}
-
-/// Reads a file in UTF-8, or in the encoding that its byte order mark names.
-fn read_text(path: &Path) -> Result<String, String> {
-    /// The longest recording, in UTF-16.
-    const BYTES_MAX: u64 = 32 << 20;
-    let bytes = read_at_most(path, BYTES_MAX).map_err(|e| e.to_string())?;
-    match encoding_rs::UTF_8.decode(&bytes) {
-        (text, _, false) if !text.contains('\0') => Ok(text.into_owned()),
-        (_, encoding, _) => Err(format!("it is not text in {}: save it as UTF-8", encoding.name())),
-    }
 }
 
 /// The content of a file.

@@ -74,6 +74,14 @@ pub trait RunOptions:
         None
     }
 
+    /// Checks the words of a script's `expect` line.
+    ///
+    /// # Errors
+    /// Says how to write a claim.
+    fn check_claim(&self, _claim: &str) -> Result<(), String> {
+        Err("this application has no claims to expect".into())
+    }
+
     /// The scenario whose script the run follows.
     fn scenario(&self) -> Option<ScenarioView> {
         None
@@ -189,6 +197,14 @@ pub trait SimulatedCluster: Sized {
     /// The longest time that a client has waited for an operation, including those still pending.
     fn longest_wait_ns(&self) -> u64 {
         self.history().clients.longest_wait_ns(self.log().time().as_nanos())
+    }
+
+    /// Judges a claim that [`RunOptions::check_claim`] has accepted.
+    ///
+    /// # Errors
+    /// Says what is the case instead.
+    fn expect(&self, claim: &str) -> Result<(), String> {
+        self.options().check_claim(claim)
     }
 
     /// Notifies the cluster that a script has just ended.

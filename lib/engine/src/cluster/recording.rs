@@ -75,6 +75,22 @@ pub struct TimedCommand {
     pub command: Command,
 }
 
+impl TimedCommand {
+    /// Whether it belongs to the same click as the command before it, such as one that moves or removes a wall.
+    #[must_use]
+    #[doc(hidden)]
+    pub fn continues(&self, before: &Self) -> bool {
+        use Command::{Heal, HealLink, HealNode, Reconnect, Separate};
+        (before.fired, before.time_ns) == (self.fired, self.time_ns)
+            && matches!(
+                (&before.command, &self.command),
+                (Heal | HealNode { .. }, Separate { .. })
+                    | (HealLink(_), HealLink(_))
+                    | (Reconnect { .. }, Reconnect { .. })
+            )
+    }
+}
+
 /// The digest at a moment of a run.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]

@@ -5,7 +5,9 @@ use crate::words::list;
 
 impl Command {
     /// The command as a short imperative, such as "Time out n2". It leaves out details such as delays.
-    pub(crate) fn label(&self) -> String {
+    #[must_use]
+    #[doc(hidden)]
+    pub fn label(&self) -> String {
         let nodes: Vec<String> = self.nodes().iter().map(ToString::to_string).collect();
         let name = self.name().replace('_', " ");
         let verb = match self {

@@ -237,6 +237,7 @@ impl<O: RunOptions> ReplayPlan<O> {
                 cast: planned.binding,
                 message: planned.message,
                 command: planned.command.clone(),
+                claim: None,
             };
             match end {
                 // A script waits for the end of its own phase anyway.

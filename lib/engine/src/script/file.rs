@@ -111,7 +111,7 @@ impl<O: RunOptions> ScriptFile<O> {
             let line = self.options.iter().min_by_key(place).map_or(1, |option| option.line);
             ScriptError { line, reason: shorten(&reason) }
         })?;
-        self.script.check_nodes(options.nodes())?;
+        self.script.check(&options)?;
         Ok(options)
     }
 
@@ -134,7 +134,7 @@ impl<O: RunOptions> ScriptFile<O> {
                 return Err(ScriptError { line, reason });
             }
         }
-        self.script.check_nodes(options.nodes())
+        self.script.check(options)
     }
 
     /// The options that the script sets. All lines with `given` together are one of them.

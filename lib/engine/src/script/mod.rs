@@ -19,6 +19,7 @@
 //! drop_message append n1 n2     waits for such a message, and drops it
 //! say "n1 is down"              shows a caption; it changes nothing in the run
 //! when split_applied say "Two"  … even if a phase is running
+//! expect leader n2              fails the script unless this claim holds
 //! ```
 //!
 //! The options that a script depends on are in its [`ScriptFile`].
@@ -68,7 +69,7 @@ pub struct Script {
 }
 
 /// One line of a script.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct ScriptStep {
     /// The line number, from 1.
@@ -89,6 +90,9 @@ pub struct ScriptStep {
     pub message: Option<MessageMatcher>,
     /// The command; `None` if the line only waits.
     pub command: Option<Command>,
+    /// The claim of an `expect` line, which has no command.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub claim: Option<String>,
 }
 
 /// Describes a message in flight by its kind, link and order.
@@ -199,6 +203,19 @@ impl Script {
         Ok(())
     }
 
+    /// Checks that a run with these options has all nodes that the script names, and understands its claims.
+    ///
+    /// # Errors
+    /// [`ScriptError`] names a line with another node or claim.
+    #[doc(hidden)]
+    pub fn check(&self, options: &impl RunOptions) -> Result<(), ScriptError> {
+        for ScriptStep { line, claim, .. } in &self.steps {
+            let checked = claim.as_ref().map_or(Ok(()), |claim| options.check_claim(claim));
+            checked.map_err(|reason| ScriptError { line: *line, reason })?;
+        }
+        self.check_nodes(options.nodes())
+    }
+
     /// The names of all commands.
     #[must_use]
     pub fn command_names() -> &'static [&'static str] {
@@ -231,8 +248,8 @@ impl Script {
     /// Runs the whole script in `simulation`. A wait for an event or a phase takes at most `limit`.
     ///
     /// # Errors
-    /// [`Error::Script`] names the line whose command is refused or misses its `at` time; [`Error::TimedOut`] names the
-    /// event that did not happen.
+    /// [`Error::Script`] names the line whose command is refused, whose claim is false, or that misses its `at` time;
+    /// [`Error::TimedOut`] names the event that did not happen.
     pub fn run<C: SimulatedCluster>(
         &self,
         simulation: &mut C,
@@ -248,7 +265,7 @@ impl Script {
         limit: Duration,
         Tolerance { allows_late, skips_repairs, patience }: Tolerance,
     ) -> Result<(), Error> {
-        self.check_nodes(simulation.options().nodes())?;
+        self.check(simulation.options())?;
         let mut runner = ScriptRunner::new(self.clone(), simulation);
         let mut since = simulation.log().time();
         loop {
@@ -324,6 +341,12 @@ fn put_title_first(steps: &mut [ScriptStep]) -> Result<(), ScriptError> {
 }
 
 fn parse_line(line: u32, words: &[&str]) -> Result<Vec<ScriptStep>, String> {
+    if let Some(at) = words.iter().position(|word| *word == "expect") {
+        let claim = words.get(at + 1).and_then(|text| quoted_text::unquote(text));
+        let claim = claim.ok_or("expect needs a claim, for example: expect leader n2")?;
+        let step = parse_step(line, &[&words[..at], &["mark"], &words[at + 2..]].concat())?;
+        return Ok(vec![ScriptStep { command: None, claim: Some(claim), ..step }]);
+    }
     let words: &[&str] = &put_condition_first(words);
     let (words, lasts_ns) = match words.iter().position(|word| *word == "for") {
         Some(at) => match parse_duration(&words[at + 1..])? {
@@ -338,8 +361,7 @@ fn parse_line(line: u32, words: &[&str]) -> Result<Vec<ScriptStep>, String> {
     let end =
         end.ok_or("\"for\" can follow only a fault that has an end, such as: pause n2 for 1 s")?;
     // Without a binding of its own, a node that was named by its role is the same one as in `step`.
-    let (cast, command) = (None, Some(end));
-    let end = ScriptStep { line, after_ns, at_ns: None, when: None, cast, message: None, command };
+    let end = ScriptStep { line, after_ns, command: Some(end), ..ScriptStep::default() };
     Ok(vec![step, end])
 }
 
@@ -419,7 +441,7 @@ fn parse_step(line: u32, words: &[&str]) -> Result<ScriptStep, String> {
     if let Some(command) = &command {
         command.check_text().map_err(|error| error.to_string())?;
     }
-    Ok(ScriptStep { line, after_ns, at_ns, when, cast, message, command })
+    Ok(ScriptStep { line, after_ns, at_ns, when, cast, message, command, claim: None })
 }
 
 /// Parses `crash leader of shard_b`: returns the command with [`ROLE_ONLY`] in place of the node,

@@ -1,4 +1,4 @@
-//! Splits a line of a script into words. The text after `say` or `title` is one word, as it was
+//! Splits a line of a script into words. The text after `say`, `title` or `expect` is one word, as it was
 //! typed, between quotation marks; no other word has any.
 
 use std::borrow::Cow;
@@ -6,8 +6,8 @@ use std::borrow::Cow;
 use super::words;
 use crate::typed_text::{plain, to_plain};
 
-/// The commands that take free text.
-const VERBS: [&str; 4] = ["say", "caption", "title", "name"];
+/// The words that take free text.
+const VERBS: [&str; 5] = ["say", "caption", "title", "name", "expect"];
 
 /// The words of a line, without its comment.
 pub(super) fn split_line(line: &str) -> Result<Vec<String>, String> {

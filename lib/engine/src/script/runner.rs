@@ -121,7 +121,9 @@ impl ScriptRunner {
     /// Whether the script has no command left, and has finished waiting.
     pub(crate) fn is_over(&mut self, simulation: &impl SimulatedCluster) -> bool {
         let only_waits = |step: &ScriptStep| {
-            step.command.is_none() && step.when.as_ref().is_none_or(|it| it.name != HANDS_OVER)
+            step.command.is_none()
+                && step.claim.is_none()
+                && step.when.as_ref().is_none_or(|it| it.name != HANDS_OVER)
         };
         while self.steps.iter().all(only_waits) {
             match self.find_next_step(simulation) {
@@ -206,8 +208,11 @@ impl ScriptRunner {
             *node = self.resolve(*node);
         }
         self.has_matched = false;
-        if step.is_narration() {
-            // A caption does not affect the next step's wait, so one between a command and its event changes nothing.
+        if let Some(Err(reason)) = step.claim.as_ref().map(|claim| simulation.expect(claim)) {
+            return NextStep::Refuse(ScriptError { line, reason });
+        }
+        if step.is_narration() || step.claim.is_some() {
+            // A caption or a claim does not affect the next step's wait, so one between a command and its event changes nothing.
             if step.when.is_some() || at > self.since {
                 (self.since, self.seen) = (at, simulation.log().moment().event);
             }

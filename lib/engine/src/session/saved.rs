@@ -42,11 +42,20 @@ pub struct ReaderState {
     pub waiting_since_ns: Option<u64>,
     /// When the page's own first script ends. Playback does not stop there.
     pub opening_end_ns: Option<u64>,
-    /// The moment from which a challenge was tested. The verdict is not stored: the page repeats the test, so that
-    /// nobody can edit it.
-    pub tested_at: Option<Moment>,
-    /// Whether the moment on screen lies in the test's copy of the run.
-    pub is_in_test: bool,
+    /// Earlier links and files could lie in a copy of their run, which began at this moment.
+    #[serde(skip_serializing)]
+    #[cfg_attr(feature = "types", ts(skip))]
+    tested_at: Option<Moment>,
+    #[serde(skip_serializing)]
+    #[cfg_attr(feature = "types", ts(skip))]
+    is_in_test: bool,
+}
+
+impl Bookmark {
+    fn in_own_run(self) -> Self {
+        let at = self.reader.tested_at.filter(|_| self.reader.is_in_test);
+        Self { at: at.unwrap_or(self.at), ..self }
+    }
 }
 
 /// What a session has besides the recording of its current branch.
@@ -142,7 +151,7 @@ impl<C: SimulatedCluster> Session<C> {
                     }
                     None => {}
                 }
-                (session, field.bookmark)
+                (session, field.bookmark.map(Bookmark::in_own_run))
             }
             Err(error) => {
                 let StoredTree { options, tree, at } = read_json(text).map_err(|_| error)?;

@@ -1,49 +1,49 @@
-//! Each challenge has different solutions, and plausible attempts fail for the reason that the verdict gives.
+//! Each exercise about a layout has different solutions, and plausible attempts fail for the reason that the verdict gives.
+
+use std::time::Duration;
 
 use shardscope_sim::view::Availability;
-use shardscope_sim::{
-    CHALLENGES, Challenge, Evidence, Options, Script, SeekTarget, Session, StopConditions,
-};
+use shardscope_sim::{Budget, Futures, Options, Scenario, Script, Simulation, Verdict};
 
-fn advance(session: &mut Session, target: SeekTarget) {
-    session.advance(target, StopConditions::default(), || true).expect("no command is refused");
+const NAMES: [&str; 4] = ["throughput", "latency", "upgrade", "sites"];
+
+fn options(number: usize, seed: u64) -> Options {
+    Scenario::named(&format!("challenge-{}", NAMES[number - 1])).expect("it exists").options(seed)
 }
 
-/// Gives these commands, 300 ms apart.
-fn act(session: &mut Session, commands: &str) {
-    let script = commands.replace("; ", "\nwait 300 ms\n");
-    session.run_script(Script::parse(&script).expect(commands)).expect(commands);
-    let at_end = StopConditions { at_findings: true, ..StopConditions::default() };
-    session.advance(SeekTarget::Time(u64::MAX), at_end, || true).expect(commands);
+fn follow(run: &mut Simulation, script: &str) {
+    Script::parse(script).expect(script).run(run, Duration::from_secs(30)).expect(script);
 }
 
-/// The first failed check of a run's recording, and the run at the moment that it names.
-fn first_failure(challenge: &Challenge, attempt: &Session) -> Option<(String, Session)> {
-    let recording = attempt.recording();
-    let replay_to = |target| {
-        let mut replay = Session::open(&recording).expect("valid");
-        advance(&mut replay, target);
-        replay
-    };
-    for index in 0.. {
-        let mut replay = replay_to(recording.end_target());
-        let check = challenge.check(index, &mut replay).expect("no script runs")?;
-        match check.failure {
-            Some(Evidence::Past { ns }) => {
-                return Some((check.text, replay_to(SeekTarget::Time(ns))));
+/// Gives these commands, 300 ms apart. Returns why the goal is not met, and the run at the moment that shows it.
+fn test_with(options: &Options, commands: &str) -> Option<(String, Simulation)> {
+    let mut run = Simulation::at_turn(options).expect("valid");
+    follow(&mut run, &commands.replace("; ", "\nwait 300 ms\n"));
+    let verdict = Verdict::of_goals(&mut Futures::by_replays(&run)).expect("it has a goal");
+    let (failure, unmet) =
+        (verdict.failure()?, verdict.checks.iter().find(|it| it.holds == Some(false)));
+    match unmet.map(|it| (it.past_ns, &it.script)) {
+        Some((Some(ns), _)) => {
+            let mut commands = run.recording().commands;
+            commands.retain(|it| it.time_ns <= ns);
+            run = Simulation::new(options).expect("valid");
+            for timed in commands {
+                run.advance(
+                    Duration::from_nanos(timed.time_ns - run.time().as_nanos()),
+                    Budget::UNBOUNDED,
+                );
+                run.submit(timed.command).expect("it was accepted before");
             }
-            Some(_) => return Some((check.text, replay)),
-            None => {}
+            run.advance(Duration::from_nanos(ns - run.time().as_nanos()), Budget::UNBOUNDED);
         }
+        Some((_, script)) if !script.is_empty() => follow(&mut run, script),
+        _ => follow(&mut run, "wait 3 s"),
     }
-    None
+    Some((failure, run))
 }
 
-fn test(number: usize, seed: u64, commands: &str) -> Option<(String, Session)> {
-    let challenge = &CHALLENGES[number - 1];
-    let mut attempt = challenge.start(seed).expect("valid");
-    act(&mut attempt, commands);
-    first_failure(challenge, &attempt)
+fn test(number: usize, seed: u64, commands: &str) -> Option<(String, Simulation)> {
+    test_with(&options(number, seed), commands)
 }
 
 fn assert_pass(number: usize, solutions: [&str; 2]) {
@@ -53,25 +53,14 @@ fn assert_pass(number: usize, solutions: [&str; 2]) {
 }
 
 #[track_caller]
-fn failure(number: usize, commands: &str, reason: &str) -> Session {
+fn failure(number: usize, commands: &str, reason: &str) -> Simulation {
     let (text, shown) = test(number, 7, commands).expect("it fails");
     assert!(text.contains(reason), "{text}");
     shown
 }
 
-#[test]
-#[ignore = "long: runs with `cargo xtask test --ci`"]
-fn a_script_cannot_help_during_a_check() {
-    const CRASH_OF_N4: usize = 5;
-    let mut attempt = CHALLENGES[0].start(7).expect("valid");
-    let helper = Script::parse("when node_crashed after 1 s restart n4").expect("valid");
-    attempt.run_script(helper).expect("there is room");
-    let check = CHALLENGES[0].check(CRASH_OF_N4, &mut attempt).expect("no script runs");
-    assert!(check.expect("it exists").text.contains("stay unavailable"));
-}
-
-fn unavailable_keys(session: &Session) -> Vec<(u64, u64)> {
-    let shards = session.view(false).shards.into_iter();
+fn unavailable_keys(run: &Simulation) -> Vec<(u64, u64)> {
+    let shards = run.view().shards.into_iter();
     shards
         .filter(|it| it.availability != Availability::Writable)
         .map(|it| (it.first, it.last))
@@ -92,11 +81,15 @@ fn more_leaders_with_three_replicas_each_beat_the_story() {
 
 #[test]
 fn the_story_survives_no_crash_and_a_third_replica_adds_no_throughput() {
-    let shown = failure(1, "wait 1 ms", "If n4 crashes, keys 101–200 stay unavailable");
+    let shown = failure(
+        1,
+        "split shard_a 85; transfer_leader shard_c n2",
+        "If n4 crashes, keys 101–200 stay unavailable",
+    );
     assert_eq!(unavailable_keys(&shown), [(101, 200)]);
-    let shown = failure(1, "move shard_b n3 n4 n5", "your layout serves");
-    assert!(shown.view(false).nodes.iter().map(|it| it.ops_per_second).sum::<u32>() < 310);
-    failure(1, "crash n2", "n2 is off. Switch it on first");
+    let shown = failure(1, "move shard_b n3 n4 n5", "The throughput is");
+    assert!(shown.view().nodes.iter().map(|it| it.ops_per_second).sum::<u32>() < 310);
+    failure(4, "crash n2", "n2 is down.");
 }
 
 #[test]
@@ -116,11 +109,19 @@ fn a_cut_in_the_middle_or_without_new_leaders_misses_the_latency() {
     for commands in
         ["split shard_a 101; move shard_b n4 n5 n3", "split shard_a 177; split shard_b 182"]
     {
-        let shown = failure(2, commands, "the median latency is");
-        assert!(shown.view(false).clients.iter().all(|it| it.latency_ns > 60_000_000));
+        let shown = failure(2, commands, "The median latency is");
+        assert!(shown.view().clients.iter().all(|it| it.latency_ns > 60_000_000));
     }
-    failure(2, "split shard_a 175; split shard_b 179; split shard_c 183", "you have made 3");
-    failure(2, "split shard_a 179; move shard_b n4", "shard_b needs 3 voters");
+    failure(
+        2,
+        "split shard_a 177; split shard_b 182; move shard_a n1 n4 n5; move shard_b n2 n4 n5; move shard_c n3 n4 n5; split shard_a 9; wait 1 s",
+        "The number of shards is 4",
+    );
+    failure(
+        2,
+        "split shard_a 177; split shard_b 182; move shard_a n1; move shard_b n2; move shard_c n3; wait 1 s",
+        "number of voters is 1",
+    );
 }
 
 /// Switches each node off and on, after the commands for it.
@@ -157,20 +158,15 @@ fn an_upgrade_fails_at_a_leader_and_at_one_of_two_replicas() {
     failure(
         3,
         "crash n2; restart n2; wait 1 s; crash n3; wait 1 s; restart n3",
-        "Still to upgrade: n1, n2, n4 and n5.",
+        "n1 has not been down.",
     );
-    failure(3, "load off", "The clients were stopped");
+    failure(3, "load off", "“Load” is not allowed");
 }
 
 #[test]
 fn faster_nodes_are_no_solution() {
-    let challenge = &CHALLENGES[1];
-    let mut attempt =
-        Session::new(&Options { node_capacity: 0, ..challenge.options(7) }).expect("valid");
-    act(&mut attempt, "phase 1");
-    assert!(
-        first_failure(challenge, &attempt).is_some_and(|it| it.0.contains("lacks the options"))
-    );
+    let failure = test_with(&Options { node_capacity: 0, ..options(2, 7) }, "wait 1 s");
+    assert!(failure.is_some_and(|it| it.0.contains("lacks the options")));
 }
 
 #[test]
@@ -190,6 +186,6 @@ fn a_majority_in_one_site_is_lost_with_it_and_a_distant_leader_is_slow() {
     let shown =
         failure(4, "move shard_a n3 n4 n5", "If site 2 crashes, keys 1–60 stay unavailable");
     assert_eq!(unavailable_keys(&shown), [(1, 60)]);
-    let shown = failure(4, "move shard_a n1 n3 n5", "the median latency near site 2 is");
-    assert!(shown.view(false).clients[..4].iter().all(|it| it.latency_ns > 80_000_000));
+    let shown = failure(4, "move shard_a n1 n3 n5", "The median latency is");
+    assert!(shown.view().clients[..4].iter().all(|it| it.latency_ns > 80_000_000));
 }

@@ -1,0 +1,266 @@
+//! Searches the futures of a small cluster: who can win the next election, and can an entry be lost?
+//!
+//! Each trial first stops all leaders, so that the logs stay as they are, and repairs everything else. Then a candidate
+//! times out. It may need several timeouts, because OpenRaft's voters keep their term when they refuse, vote only in a
+//! later term than one that they were given, and wait for their leader's lease.
+
+use super::Simulation;
+use super::futures::{Futures, Outcome};
+use crate::lesson::{Finding, names};
+use crate::medium::Stall;
+use crate::phase::PhasePlan;
+use crate::stage::{StoredLog, has_unflushed_entry};
+use shardscope_core::event::Role;
+use shardscope_core::id::NodeId;
+use shardscope_core::node::{Node, NodeStatus};
+
+/// One timeout learns the highest term from a refusal, and one passes it. The others cover a reply that comes late.
+const TIMEOUTS_MAX: usize = 4;
+/// A leader finds the end of the common log in fewer messages than this.
+const PROBES_MAX: usize = 16;
+/// With one entry in each message, a long log takes several waits to reach a majority.
+const REPAIR_WAITS_MAX: usize = 12;
+
+/// One future.
+#[derive(Clone)]
+struct Plan {
+    /// The lines that come before the first election.
+    preparation: Vec<String>,
+    /// A leader that comes first, and only deletes the entries that conflict with its own log.
+    cleaner: Option<NodeId>,
+    candidate: NodeId,
+    /// The index and the term of the entry that must be lost.
+    entry: Option<(u64, u64)>,
+}
+
+impl Futures<'_> {
+    pub(super) fn can_win(&mut self, candidate: NodeId) -> Finding {
+        let logs = match self.now.small_cluster_logs() {
+            Ok(logs) => logs,
+            Err(text) => return Finding::new(false, text),
+        };
+        let voters: Vec<NodeId> = logs.iter().filter(|it| it.votes).map(|it| it.node).collect();
+        if !voters.contains(&candidate) {
+            return Finding::new(false, format!("{candidate} is no voter."));
+        }
+        let all =
+            Plan { preparation: self.now.preparation(&[]), cleaner: None, candidate, entry: None };
+        let others: Vec<NodeId> = voters.iter().copied().filter(|it| *it != candidate).collect();
+        let halves =
+            (0..1_u32 << others.len()).filter(|it| it.count_ones() as usize == voters.len() / 2);
+        let with_wall = |reached: u32| {
+            let group = others.iter().enumerate().filter(|it| reached >> it.0 & 1 == 1);
+            let group: String = group.map(|it| format!(",{}", it.1)).collect();
+            let mut plan = all.clone();
+            plan.preparation.push(format!("separate groups={candidate}{group}"));
+            plan
+        };
+        let plans: Vec<Plan> = [all.clone()].into_iter().chain(halves.map(with_wall)).collect();
+        match self.search(&plans) {
+            Some((_, script)) => {
+                Finding { script, ..Finding::new(true, format!("{candidate} can win.")) }
+            }
+            None => {
+                let tried =
+                    format!("{} runs, in which it reached all voters or a majority", plans.len());
+                Finding::new(false, format!("{candidate} won in none of {tried}."))
+            }
+        }
+    }
+
+    pub(super) fn can_lose(&mut self, index: u64, term: u64) -> Finding {
+        let logs = match self.now.small_cluster_logs() {
+            Ok(logs) => logs,
+            Err(text) => return Finding::new(false, text),
+        };
+        let name = format!("Entry {index} of term {term}");
+        if !logs.iter().any(|it| it.has(index, Some(term))) {
+            return Finding::new(false, format!("{name} is in no log."));
+        }
+        let (holders, mut others): (Vec<_>, Vec<_>) =
+            logs.iter().filter(|it| it.votes).partition(|it| it.has(index, Some(term)));
+        let unflushed = holders.iter().filter(|it| self.now.has_unflushed(it.node, index));
+        others.extend(unflushed.clone());
+        let preparation = self.now.preparation(&unflushed.map(|it| it.node).collect::<Vec<_>>());
+        let cleaners = holders.iter().filter(|one| holders.iter().any(|it| conflict(one, it)));
+        let mut plans = Vec::new();
+        for cleaner in [None].into_iter().chain(cleaners.map(|it| Some(it.node))) {
+            plans.extend(others.iter().map(|it| Plan {
+                preparation: preparation.clone(),
+                cleaner,
+                candidate: it.node,
+                entry: Some((index, term)),
+            }));
+        }
+        let text = match (self.search(&plans), plans.last()) {
+            (Some((winner, script)), _) => {
+                let text = format!("{name} can be lost: {winner} wins without it.");
+                return Finding { script, ..Finding::new(true, text) };
+            }
+            (None, None) => {
+                format!("{name} is on the disk of every voter, so every leader has it.")
+            }
+            (None, Some(last)) => format!(
+                "{name} was lost in none of {} runs, with {}: {} did not win.",
+                plans.len(),
+                if last.cleaner.is_some() { "up to two elections" } else { "one election" },
+                names(&others.iter().map(|it| it.node).collect::<Vec<_>>()),
+            ),
+        };
+        Finding::new(false, text.replace("in none of 1 runs", "in no run"))
+    }
+
+    /// The winner and the script of a plan that succeeds.
+    fn search(&mut self, plans: &[Plan]) -> Option<(NodeId, String)> {
+        let (plan, mut shortest) = plans.iter().find_map(|it| Some((it, self.try_plan(it)?)))?;
+        let mut plan = plan.clone();
+        // The first line holds the timers.
+        let removable = if self.shortens { plan.preparation.len() } else { 0 };
+        for at in (1..removable).rev() {
+            let mut shorter = plan.clone();
+            shorter.preparation.remove(at);
+            if let Some(found) = self.try_plan(&shorter).filter(|it| it.1 <= shortest.1) {
+                (plan, shortest) = (shorter, found);
+            }
+        }
+        Some((plan.candidate, shortest.0))
+    }
+
+    /// The script of a plan that succeeds, and its number of commands.
+    fn try_plan(&mut self, plan: &Plan) -> Option<(String, usize)> {
+        let Plan { preparation, cleaner, candidate, entry } = plan.clone();
+        let (first, (index, term)) = (cleaner.map_or(0, |it| it.0), entry.unwrap_or_default());
+        let name = format!("{} {first} {candidate} {index} {term}", preparation.join(";"));
+        let plan = plan.clone();
+        let trial = move |run: &mut Simulation| {
+            let mut script = String::new();
+            let succeeds = plan.run(run, &mut script);
+            Outcome::from((script, u64::from(succeeds), 0))
+        };
+        let (script, succeeds, _) = self.trial(name, Box::new(trial));
+        let commands =
+            script.lines().filter(|it| !it.is_empty() && !it.starts_with("wait")).count();
+        (succeeds == 1).then(|| (script.trim_start().into(), commands))
+    }
+}
+
+impl Plan {
+    fn run(&self, run: &mut Simulation, script: &mut String) -> bool {
+        let is_prepared = self.preparation.iter().all(|line| run.follow(line, script))
+            && self.cleaner.is_none_or(|leader| run.clean(leader, script));
+        if !is_prepared || !run.elect(self.candidate, script) {
+            return false;
+        }
+        let Some((index, term)) = self.entry else { return true };
+        // Once the winner has committed an entry of its own, every later leader has its log.
+        let has_committed = |it: &StoredLog| it.commit == it.purged + it.terms.len() as u64;
+        let log = (0..REPAIR_WAITS_MAX).find_map(|_| {
+            run.follow(&run.pause(10), script);
+            run.stored_log(self.candidate).filter(has_committed)
+        });
+        log.is_some_and(|it| !it.has(index, Some(term)))
+    }
+}
+
+impl Simulation {
+    /// The logs of a cluster whose futures can be searched.
+    ///
+    /// # Errors
+    /// Says that it has several shards, or a load.
+    #[doc(hidden)]
+    pub fn small_cluster_logs(&self) -> Result<Vec<StoredLog>, String> {
+        if self.narrator.has_load() || self.descriptors().len() > 1 {
+            return Err("The search needs a cluster with one shard and no load.".into());
+        }
+        Ok(StoredLog::all(&self.cluster))
+    }
+
+    fn stored_log(&self, node: NodeId) -> Option<StoredLog> {
+        StoredLog::on(self.cluster.node(node).ok()?)
+    }
+
+    fn role(&self, node: NodeId) -> Option<Role> {
+        Some(self.cluster.node(node).ok()?.replica_status(PhasePlan::PARENT)?.raft?.role)
+    }
+
+    fn has_unflushed(&self, node: NodeId, index: u64) -> bool {
+        let replica = self.cluster.running_replica(node, PhasePlan::PARENT);
+        replica
+            .is_some_and(|it| has_unflushed_entry(node, it.address.replica, index, &self.cluster))
+    }
+
+    /// The lines that stop all leaders and campaigns, crash the nodes in `crashed`, and repair the rest.
+    fn preparation(&self, crashed: &[NodeId]) -> Vec<String> {
+        let cluster = &self.cluster;
+        let mut lines = vec![String::from(if cluster.holds_timers() { "" } else { "hold_timers" })];
+        let mut add = |verb: &str, is_it: &dyn Fn(&Node) -> bool| {
+            lines.extend(
+                cluster.nodes.iter().filter(|it| is_it(it)).map(|it| format!("{verb} {}", it.id())),
+            );
+        };
+        let has_role = |node: &Node, role| self.role(node.id()) == Some(role);
+        let crashes = |node: &Node| has_role(node, Role::Leader) || crashed.contains(&node.id());
+        let stall = |node: &Node| -> Stall { cluster.medium(node).stall() };
+        // This drops the messages that are in flight or held.
+        add("isolate", &|it| crashes(it) || has_role(it, Role::Candidate));
+        add("crash", &crashes);
+        add("resume", &|it| it.status() == NodeStatus::Paused && !crashes(it));
+        add("release_disk", &|it| stall(it).held);
+        add("free_disk", &|it| stall(it).full);
+        // A node that starts first asks the others about its disk.
+        lines.push("heal".into());
+        let down = cluster.nodes.iter().filter(|it| it.status() == NodeStatus::Down || crashes(it));
+        lines.extend(down.map(|it| format!("restart {}", it.id())).chain([self.lease()]));
+        lines
+    }
+
+    /// A line that waits until a restarted node has checked its disk, and no voter expects its leader any more.
+    fn lease(&self) -> String {
+        format!("wait {} ms", self.options().election_timeout_ms.1 + 500)
+    }
+
+    /// A line that waits for so many round trips with their flushes.
+    fn pause(&self, round_trips: u64) -> String {
+        let one_way_ns = self.options().max_latency_ns() + self.options().flush_latency_ns;
+        format!("wait {} ms", (2 * round_trips * one_way_ns).div_ceil(1_000_000))
+    }
+
+    /// Times a node out until it leads.
+    fn elect(&mut self, node: NodeId, script: &mut String) -> bool {
+        (0..TIMEOUTS_MAX).any(|_| {
+            self.follow(&format!("elect shard_a {node}"), script)
+                && self.follow(&self.pause(3), script)
+                && self.role(node) == Some(Role::Leader)
+        })
+    }
+
+    /// Elects a leader that delivers to each follower only what it takes to delete a conflict, and then crashes it.
+    fn clean(&mut self, leader: NodeId, script: &mut String) -> bool {
+        let mut logs = StoredLog::all(&self.cluster);
+        let Some(own) = logs.extract_if(.., |it| it.node == leader).next() else { return false };
+        for log in &logs {
+            self.follow(&format!("hold {leader} {} kind=append", log.node), script);
+            self.follow(&format!("cut {leader} {} kind=heartbeat", log.node), script);
+        }
+        if !self.elect(leader, script) {
+            return false;
+        }
+        for log in logs.iter().filter(|it| conflict(&own, it)) {
+            for _ in 0..PROBES_MAX {
+                if self.stored_log(log.node).is_some_and(|it| conflict(&own, &it)) {
+                    self.follow(&format!("release_message append {leader} {}", log.node), script);
+                    self.follow(&self.pause(2), script);
+                }
+            }
+        }
+        let rest =
+            format!("isolate {leader}\ncrash {leader}\nheal\nrestart {leader}\n{}", self.lease());
+        self.follow(&rest, script)
+    }
+}
+
+/// Whether two logs have different entries at some index.
+fn conflict(one: &StoredLog, other: &StoredLog) -> bool {
+    let mut entries = (one.purged + 1..).zip(&one.terms);
+    entries.any(|(index, term)| other.term_at(index).is_some_and(|it| it != *term))
+}

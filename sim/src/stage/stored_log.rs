@@ -1,0 +1,59 @@
+//! The logs of the first shard, on nodes that run and on those that are down.
+
+use serde::Serialize;
+
+use crate::cluster::Cluster;
+use crate::phase::PhasePlan;
+use shardscope_core::id::NodeId;
+use shardscope_core::node::Node;
+use shardscope_core::raft::log_store::LogStore;
+use shardscope_core::raft::rows;
+use shardscope_core::replica::stored_status;
+
+/// The log of one replica.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(feature = "types", derive(ts_rs::TS))]
+pub struct StoredLog {
+    /// Its node.
+    pub node: NodeId,
+    /// The number of entries that a snapshot has replaced.
+    pub purged: u64,
+    /// The terms of the entries after those.
+    pub terms: Vec<u64>,
+    /// The last entry that it knows to be committed.
+    pub commit: u64,
+    /// Whether it votes, as far as it knows.
+    pub votes: bool,
+}
+
+impl StoredLog {
+    pub(crate) fn all(cluster: &Cluster) -> Vec<Self> {
+        cluster.nodes.iter().filter_map(Self::on).collect()
+    }
+
+    pub(crate) fn on(node: &Node) -> Option<Self> {
+        let mut replicas = rows::live(node.id(), node.disk()).into_iter();
+        let address = replicas.find(|it| it.shard == PhasePlan::PARENT)?;
+        let status = node.replica_status(address.shard).filter(|it| it.raft.is_some());
+        let status = status.unwrap_or_else(|| stored_status(address, node.disk()));
+        let mut members = status.descriptor.iter().flat_map(|it| &it.members);
+        let log = LogStore::new(node.disk().clone(), address.replica);
+        Some(Self {
+            node: node.id(),
+            purged: log.purged(),
+            terms: log.tail(usize::MAX, |it| it.log_id.leader_id.term),
+            commit: status.raft.map_or(0, |it| it.committed),
+            votes: members.any(|it| it.voter && it.node == node.id()),
+        })
+    }
+
+    pub(crate) fn term_at(&self, index: u64) -> Option<u64> {
+        self.terms.get(usize::try_from(index.checked_sub(self.purged + 1)?).ok()?).copied()
+    }
+
+    /// Whether it has an entry at this index, of this term or of any. A snapshot counts for all that it has replaced.
+    pub(crate) fn has(&self, index: u64, term: Option<u64>) -> bool {
+        (1..=self.purged).contains(&index)
+            || self.term_at(index).is_some_and(|own| term.is_none_or(|term| term == own))
+    }
+}

@@ -1,0 +1,67 @@
+//! The `expect` lines of a script.
+
+use std::time::Duration;
+
+use shardscope_sim::{Options, ScriptFile, SeekTarget, Session, Simulation, StopConditions};
+
+fn run(text: &str) -> Result<Simulation, String> {
+    let file = ScriptFile::parse(text).map_err(|it| it.to_string())?;
+    let options = file.options_from(&Options::default()).map_err(|it| it.to_string())?;
+    let mut run = Simulation::new(&options).expect("the options are valid");
+    file.script.run(&mut run, Duration::from_secs(10)).map_err(|it| it.to_string())?;
+    Ok(run)
+}
+
+const START: &str = "hold_timers\nafter 100 ms write 3 10\nafter 100 ms crash n3\nwrite 3 20\nafter 100 ms read 3\nwait 50 ms";
+
+#[test]
+fn a_false_claim_fails_the_run_and_says_what_is_the_case() {
+    for (right, wrong, instead) in [
+        ("reads 20", "reads 10", "The client has read 20 from key 3"),
+        ("leader n1", "leader n2", "n1 leads"),
+        ("not stale read", "stale read", "has read 20"),
+        ("n3 has entry 2 of term 1", "n3 has entry 3", "n3 lacks entry 3"),
+        ("n1 has committed entry 3", "n1 has committed entry 4", "commit index of n1 is 3"),
+        (
+            "happened written, then node_crashed on n3",
+            "happened node_crashed, then won",
+            "after that",
+        ),
+        ("n2 can win", "n3 can win", "n3 won in none of"),
+        ("not entry 3 of n1 can be lost", "entry 3 of n1 can be lost", "n3 did not win"),
+        ("survives the crash of n4", "survives any crash", "If n1 crashes, keys 1–200 stay"),
+        ("impossible n1 log 2 1", "impossible n1 log 1 2", "break no rule"),
+        ("at most 1 shard and at least 3 voters", "at least 4 voters", "voters is 3"),
+        ("writable and no outage", "writable and healthy", "n3 is down"),
+    ] {
+        assert_eq!(run(&format!("{START}\nexpect {right}")).err(), None);
+        let error = run(&format!("{START}\nExpect {wrong} # a note")).err().expect(wrong);
+        assert!(error.starts_with("line 7: ") && error.contains(instead), "{error}");
+    }
+}
+
+#[test]
+fn a_claim_can_wait_and_changes_nothing() {
+    let plain = "phase 1\ncrash n1\nwhen role_changed heal\nwait 4 s";
+    let expecting = plain
+        .replace("when", "expect rate above 100 and not leader n1\nwhen")
+        .replace("wait 4 s", "after 4 s expect 1 leader");
+    assert_eq!(run(&expecting).expect("it holds").digest(), run(plain).expect("it runs").digest());
+}
+
+#[test]
+fn a_mistake_in_a_claim_is_refused_before_anything_runs() {
+    for (claim, reason) in [("", "needs a claim"), ("n9 can win", "no n9"), ("luck", "no claim")] {
+        let error = run(&format!("restart n1\nexpect {claim}")).err().expect(claim);
+        assert!(error.starts_with("line 2: ") && error.contains(reason), "{error}");
+    }
+}
+
+#[test]
+fn the_last_line_of_a_script_counts_in_the_page_too() {
+    let mut session = Session::new(&Options::default()).expect("valid");
+    let script = ScriptFile::parse("wait 100 ms\nexpect leader n2").expect("valid").script;
+    session.run_script(script).expect("there is room");
+    let end = session.advance(SeekTarget::Time(1_000_000_000), StopConditions::default(), || true);
+    assert!(end.is_err_and(|it| it.to_string().contains("n1 leads")));
+}

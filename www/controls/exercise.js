@@ -1,0 +1,96 @@
+// The reader's turn in an exercise: keeps the verdict up to date, limits the tools, and shows why a goal is not met.
+
+import { sentenceOf } from '../format.js';
+import { judge, momentKeyOf } from './judging.js';
+
+/** @import { Session } from '../session.js' */
+/** @import { Store } from '../state.js' */
+/** @import { Check, SavedRun, State } from '../types.d.ts' */
+
+/**
+ * The section with the goal of the run; -1 outside the reader's turn.
+ * @param {State} state
+ */
+export function turnOf({ article, commentary }) {
+  const { run, isTurn } = commentary?.lesson ?? {};
+  return isTurn && article ? article.sections.findIndex((it) => it.run === run && it.goal) : -1;
+}
+
+export class Exercise {
+  /**
+   * @param {Store} store
+   * @param {Session} session
+   */
+  constructor(store, session) {
+    this.store = store;
+    this.session = session;
+    this.judged = '';
+    /** The engine's commands, while an exercise allows only some. */
+    /** @type {string[] | null} */
+    this.allCommands = null;
+    /** While the stage shows something else than the reader's own run: what it shows, and that run. */
+    /** @type {{ text: string, left: SavedRun | null, runId: number } | null} */
+    this.detour = null;
+  }
+
+  /** @param {State} state */
+  update(state) {
+    const { store, session } = this;
+    const goal = state.article?.sections[turnOf(state)]?.goal;
+    if (goal && state.commands !== goal.tools) {
+      this.allCommands ??= state.commands;
+      store.set({ commands: goal.tools });
+    } else if (!goal && this.allCommands) {
+      store.set({ commands: this.allCommands });
+      this.allCommands = null;
+    }
+    if (this.detour?.runId && this.detour.runId !== state.runId) this.detour = null;
+    const key = goal && !this.detour && !state.isOpening && !state.panic ? momentKeyOf(state) : '';
+    if (key === this.judged) return;
+    this.judged = key;
+    if (!key) return void (state.verdict && store.set({ verdict: null }));
+    // The run may have left its turn meanwhile.
+    judge(session, [], (verdict) => store.set({ verdict }), () => !this.detour).catch(() => {});
+  }
+
+  /**
+   * Shows the moment, or the future, that a check names.
+   * @param {Check} check
+   */
+  show({ script, pastNs, text }) {
+    if (pastNs !== null) return this.session.seek(pastNs);
+    return this.#takeDetour(async () => {
+      this.store.receive(await this.session.query('finishScript', script));
+      return text;
+    });
+  }
+
+  /** Repeats the reader's moves with the rule on, up to the first one that has another effect. */
+  showWithRule() {
+    return this.#takeDetour(async () => {
+      const { recording, atNs, text } = await this.session.query('withRule');
+      await this.session.openRecording(recording, { at: { to: 'time', at: atNs } });
+      return text;
+    });
+  }
+
+  /** @param {() => Promise<string>} go returns what the stage then shows */
+  async #takeDetour(go) {
+    const { store, session } = this;
+    const left = await session.save();
+    this.detour = { text: '', left, runId: 0 };
+    try {
+      this.detour = { text: await go(), left, runId: store.state.runId };
+    } catch (error) {
+      this.detour = null;
+      store.set({ problem: sentenceOf(error) });
+    }
+    store.set({});
+  }
+
+  /** Returns to the reader's own run. */
+  async back() {
+    const left = this.detour?.left;
+    if (left) await this.session.reopen(left);
+  }
+}

@@ -1,0 +1,78 @@
+// The parts of a homework's text: the student's name, its questions, and how to hand it in.
+
+import { tasksOf } from '../controls/homework.js';
+import { fieldOf } from '../dom.js';
+import { html, nothing } from '../vendor/lit-html.js';
+
+/** @import { Homework } from '../controls/homework.js' */
+/** @import { Marking } from '../controls/marking.js' */
+/** @import { Article, ArticleTask } from '../types.d.ts' */
+
+/** @param {Homework} homework */
+export function drawName(homework) {
+  const rename = () => {
+    homework.isRenaming = true;
+    homework.store.set({});
+  };
+  if (homework.hasBegun)
+    return html`<p class="student">For <b>${homework.name}</b>. <button type="button" class="link" @click=${rename}>Change the name</button></p>`;
+  const begin = (/** @type {SubmitEvent} */ event) => {
+    event.preventDefault();
+    homework.begin(String(new FormData(/** @type {HTMLFormElement} */ (event.target)).get('name')));
+  };
+  return html`<form class="ask" @submit=${begin}><p><label for="student">Your name or student number</label></p>
+    <input id="student" name="name" required maxlength="100" pattern=".*\\S.*" autocomplete="off" .value=${homework.name}><button type="submit">Begin</button>
+    <div class="soft">It chooses your variant, so a change begins another one. This browser keeps your work.</div></form>`;
+}
+
+/**
+ * @param {ArticleTask} task
+ * @param {number} index among the tasks
+ * @param {Homework} homework
+ */
+export function drawTask({ text, answers, takesSeveral }, index, homework) {
+  const chosen = homework.tasks.work[index] ?? '';
+  const choose = (/** @type {Event} */ event) => {
+    const { value, checked } = fieldOf(event);
+    const others = takesSeveral ? chosen.replace(value, '') : '';
+    homework.set(index, others + (checked ? value : ''));
+  };
+  return html`<fieldset class="task"><legend>${index + 1}. ${text}${takesSeveral ? html` <span class="soft">Tick all that apply.</span>` : nothing}</legend>${answers.map(
+    (words, i) =>
+      html`<label><input type=${takesSeveral ? 'checkbox' : 'radio'} name="task-${index}" value=${i + 1} .checked=${chosen.includes(`${i + 1}`)} @change=${choose}>${words}</label>`,
+  )}</fieldset>`;
+}
+
+/**
+ * The tasks of a run, and which of them are done.
+ * @param {Article} article
+ * @param {number} run
+ * @param {Homework} homework
+ */
+export function drawProgress(article, run, { tasks }) {
+  const own = tasksOf(article).flatMap((section, i) => {
+    const { run: its, goal } = article.sections[section] ?? {};
+    const state = goal ? (tasks.solved[i] ? 'solved' : 'not solved') : tasks.work[i] ? 'answered' : 'not answered';
+    return its === run ? `Task ${i + 1}: ${state}` : [];
+  });
+  return html`<p class="paper">${own.join(' · ')}</p>`;
+}
+
+/**
+ * @param {Article} article
+ * @param {Homework} homework
+ * @param {Marking} marking
+ */
+export function drawHandIn(article, homework, marking) {
+  const { tasks, uncopied } = homework;
+  const left = tasksOf(article).flatMap((section, i) =>
+    (article.sections[section]?.goal ? tasks.solved[i] : tasks.work[i]) ? [] : i + 1,
+  );
+  const check = async () => marking.open([{ name: 'this page', text: await homework.link() }], true);
+  const forStudent = html`<div class="goal" id="hand-in" tabindex="-1" role="group" aria-label="Hand in">
+    <p><b>Hand in</b> your name, answers and moves. ${left.length > 0 ? `Still open: ${left.join(', ')}.` : 'All tasks are done.'} After a change, hand in anew.</p>
+    <p class="row"><button type="button" @click=${() => homework.copy(homework.link())}>Copy my link</button><button type="button" @click=${() => homework.saveFile()}>Save my file</button>${marking.isBuiltIn ? html`<button type="button" aria-haspopup="dialog" @click=${check}>Check my answers</button>` : nothing}</p></div>`;
+  return html`${homework.hasBegun ? forStudent : nothing}
+    <details class="teacher"><summary>For the teacher</summary><p class="row"><button type="button" @click=${() => homework.copy(homework.linkForStudents())}>Copy the link for students</button><button type="button" aria-haspopup="dialog" @click=${() => marking.open([])}>Mark submissions</button></p></details>
+    ${uncopied ? html`<input class="link-field" readonly aria-label="Link" .value=${uncopied} @focus=${(/** @type {Event} */ event) => fieldOf(event).select()}>` : nothing}`;
+}
