@@ -107,7 +107,13 @@ export function createDetails(store, session, address, history, captions, scene)
     course,
     gallery: createGallery(store, session, history, course),
     share: createShareSheet(store, session, address, captions),
-    files: wireFiles(store, session, captions, marking, isOwnApplication() ? null : wireAssertions(session)),
+    files: wireFiles(
+      store,
+      session,
+      captions,
+      marking,
+      isOwnApplication() ? null : wireAssertions(session),
+    ),
   };
   return { story, parts, dialogs };
 }

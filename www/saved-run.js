@@ -13,6 +13,7 @@ import { askedOf, placeOf } from './view/lesson.js';
  * @returns {SavedRun | null}
  */
 export function savedRunOf(state) {
+  if (state.detour) return state.detour.left;
   const { saved, bookmark, startOptions, selection, cutKey, isWaiting, panic } = state;
   if (!saved || !bookmark || panic) return null;
   const headline = headlineOf(state);

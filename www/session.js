@@ -286,7 +286,8 @@ export class Session {
 
   /** Returns to the moment before the user's last command, on a new branch without it. */
   undo() {
-    return this.#whilePaused('undo');
+    const { detour } = this.store.state;
+    return detour ? this.reopen(detour.left) : this.#whilePaused('undo');
   }
 
   /**
@@ -703,8 +704,7 @@ export class Session {
         const reader = 'report' in answer ? answer.reader : opening?.reader;
         store.set({ startOptions, ...(reader && stateFor(store.state, reader)) });
         this.onReplaced(left);
-        if (plays && !store.state.article)
-          await this.#play(ENDLESS);
+        if (plays && !store.state.article) await this.#play(ENDLESS);
         else if (waits) this.wait();
         return answer;
       } finally {
@@ -754,6 +754,10 @@ export class Session {
    */
   async #submit(command) {
     const { state } = this.store;
+    if (state.detour) {
+      this.store.set({ problem: 'This is a copy. Go back to your run first.' });
+      return false;
+    }
     // Clear any error from an earlier command.
     this.store.set({ problem: '' });
     // The stop to which a lesson plays will not come.

@@ -115,6 +115,7 @@ function emptyRun() {
     saved: null,
     bookmark: null,
     verdict: null,
+    detour: null,
     section: 0,
     logShard: 0,
     caption: NEWEST_CAPTION,

@@ -301,6 +301,8 @@ export interface RunState {
   bookmark: Bookmark | null;
   /** What the run says about its goals, in the reader's turn. */
   verdict: Verdict | null;
+  /** While the stage shows a copy of the reader's run: what it shows, and that run. */
+  detour: { text: string; left: SavedRun } | null;
   /** The section of the article that the reader has gone to last. */
   section: number;
   /** The shard whose log is shown; 0 for the last one. */

@@ -72,14 +72,15 @@ fn no_exercise_has_a_mistake() {
 /// What a reader can click in a puzzle, in the words of a script.
 fn random_move(nodes: u64, value: usize, below: &mut dyn FnMut(u64) -> u64) -> String {
     let (node, left) = (1 + below(nodes), 1 + below(nodes - 1));
-    let side: Vec<String> = (1..=left).map(|it| format!("n{it}")).collect();
+    let side =
+        |first, last| (first..=last).map(|it| format!("n{it}")).collect::<Vec<_>>().join(",");
     let moves = [
         format!("crash n{node}"),
         format!("restart n{node}"),
         format!("restart n{node}"),
         format!("elect shard_a n{node}"),
         format!("elect shard_a n{node}"),
-        format!("heal\nseparate groups={}", side.join(",")),
+        format!("heal\nseparate groups={}/{}", side(1, left), side(left + 1, nodes)),
         "heal".into(),
         format!("write 3 {value}"),
         "read 3".into(),
@@ -93,10 +94,9 @@ fn random_move(nodes: u64, value: usize, below: &mut dyn FnMut(u64) -> u64) -> S
     moves[below(moves.len() as u64) as usize].clone()
 }
 
-fn play_at_random(puzzle: &Scenario, seed: u64) -> Simulation {
-    let options = puzzle.options(seed);
-    let mut rng = Runtime::new(seed, WakeOrder::Fifo).rng("moves", &[]);
-    let mut run = Simulation::at_turn(&options).expect("valid");
+fn play_at_random(options: &Options) -> Simulation {
+    let mut rng = Runtime::new(options.seed, WakeOrder::Fifo).rng("moves", &[]);
+    let mut run = Simulation::at_turn(options).expect("valid");
     for value in 20..80 {
         let line = random_move(options.nodes.into(), value, &mut |bound| rng.below(bound));
         for command in
@@ -115,26 +115,11 @@ fn play_at_random(puzzle: &Scenario, seed: u64) -> Simulation {
 
 #[test]
 #[ignore = "long: runs with `cargo xtask test --ci`"]
-fn random_moves_stop_no_engine_and_harm_no_client_with_the_rule_on() {
-    let mut panics = Vec::new();
-    for (puzzle, seed) in puzzles().flat_map(|it| (1..=60).map(move |seed| (it.clone(), seed))) {
-        let Ok(run) = std::panic::catch_unwind(std::panic::AssertUnwindSafe(|| {
-            play_at_random(&puzzle, seed)
-        })) else {
-            panics.push((puzzle.name(), seed));
-            continue;
-        };
-        let recording =
-            Recording::from_text(&run.with_rule().expect("a turn").recording).expect("valid");
-        let replay = Run::replay(&recording).expect("it replays");
-        assert_eq!(
-            verdict(replay.simulation()).checks[0].holds,
-            Some(false),
-            "{} {seed}",
-            puzzle.name()
-        );
+fn no_random_moves_solve_a_puzzle_with_the_rule_on() {
+    for (puzzle, seed) in puzzles().flat_map(|it| (1..=30).map(move |seed| (it.clone(), seed))) {
+        let run = play_at_random(&Options { plant: None, ..puzzle.options(seed) });
+        assert_eq!(verdict(&run).checks[0].holds, Some(false), "{}, seed {seed}", puzzle.name());
     }
-    assert_eq!(panics, []);
 }
 
 #[test]

@@ -23,7 +23,7 @@ fn a_false_claim_fails_the_run_and_says_what_is_the_case() {
         ("n3 has entry 2 of term 1", "n3 has entry 3", "n3 lacks entry 3"),
         ("n1 has committed entry 3", "n1 has committed entry 4", "commit index of n1 is 3"),
         (
-            "happened written, then node_crashed on n3",
+            "happened majority, then node_crashed on n3",
             "happened node_crashed, then won",
             "after that",
         ),

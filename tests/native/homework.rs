@@ -66,7 +66,7 @@ fn neighbours_get_different_logs_and_each_is_marked_by_their_own() {
 #[test]
 fn a_name_keeps_its_variant() {
     assert_eq!(Homework::seed_of(" S 1024"), Homework::seed_of("s1024"));
-    assert_eq!(Homework::seed_of("s1024"), 0);
+    assert_eq!(Homework::seed_of("s1024"), 15_402_413);
 }
 
 #[test]

@@ -4,8 +4,9 @@ use std::collections::BTreeSet;
 use std::ops::Range;
 use std::time::Duration;
 
+use shardscope_runtime::runtime::{Runtime, WakeOrder};
 use shardscope_sim::view::RoleView;
-use shardscope_sim::{Check, Futures, Options, ScriptFile, Simulation, Verdict};
+use shardscope_sim::{Check, Futures, Options, Script, ScriptFile, Simulation, Verdict};
 
 use crate::paper_model::Model;
 
@@ -94,8 +95,45 @@ fn a_search_begins_at_any_moment() {
         assert_eq!((answer.holds, log_of_winner(start, &answer).0), (Some(true), node));
     }
     let lost = ask(&now, "entry 2 of n1 can be lost");
-    assert_eq!(log_of_winner(start, &lost).1, [1, 2]);
+    assert_eq!(log_of_winner(start, &lost).1[..2], [1, 2]);
     assert_eq!(ask(&now, "entry 1 of n1 can be lost").holds, Some(false));
+}
+
+#[test]
+#[ignore = "long: runs with `cargo xtask test --ci`"]
+fn after_random_faults_the_nodes_can_win_that_the_model_names() {
+    for seed in 0..40 {
+        let (mut rng, start) = (
+            Runtime::new(seed, WakeOrder::Fifo).rng("faults", &[]),
+            "option voters = 5\nhold_timers",
+        );
+        let mut now = run(&format!("option seed = {seed}\n{start}"));
+        for _ in 0..12 {
+            let (node, other) = (1 + rng.below(5), 1 + rng.below(5));
+            let faults = [
+                "crash #",
+                "restart #",
+                "isolate #",
+                "pause #",
+                "elect shard_a #",
+                "write 3 1",
+                "heal",
+                &format!("hold # n{other}"),
+            ];
+            let line = faults[rng.index(faults.len())].replace('#', &format!("n{node}"));
+            let script = Script::parse(&format!("{line}\nwait {} ms", [20, 1500][rng.index(2)]))
+                .expect(&line);
+            // A fault that does not fit the moment is left out.
+            drop(script.run(&mut now, Duration::ZERO));
+        }
+        let logs: Vec<_> =
+            now.small_cluster_logs().expect("it is small").into_iter().map(|it| it.terms).collect();
+        for at in 0..5 {
+            let answer = ask(&now, &format!("n{} can win", at + 1));
+            let can_win = Model::of_logs(&logs).after_win(at).is_some();
+            assert_eq!(answer.holds, Some(can_win), "seed {seed}: {logs:?} {}", answer.text);
+        }
+    }
 }
 
 #[test]

@@ -78,8 +78,7 @@ export class Address {
     const search = new URLSearchParams(location.search);
     for (const name of without) search.delete(name);
     const [query = '', start = ''] = addressOf(state, search.size ? `?${search}` : '').split('#');
-    const hasName =
-      run?.isUnchanged && run.startOptions?.script === '';
+    const hasName = run?.isUnchanged && run.startOptions?.script === '';
     const fragment = hasName
       ? `${start || 'phases'}&${describeBookmark(run.bookmark)}&v=${state.versions?.engine}`
       : await pack(await this.session.sharedText(run));

@@ -5,7 +5,7 @@ import { judge, momentKeyOf } from './judging.js';
 
 /** @import { Session } from '../session.js' */
 /** @import { Store } from '../state.js' */
-/** @import { Check, SavedRun, State } from '../types.d.ts' */
+/** @import { Check, State } from '../types.d.ts' */
 
 /**
  * The section with the goal of the run; -1 outside the reader's turn.
@@ -28,9 +28,8 @@ export class Exercise {
     /** The engine's commands, while an exercise allows only some. */
     /** @type {string[] | null} */
     this.allCommands = null;
-    /** While the stage shows something else than the reader's own run: what it shows, and that run. */
-    /** @type {{ text: string, left: SavedRun | null, runId: number } | null} */
-    this.detour = null;
+    /** Whether the stage is on its way to a detour. */
+    this.isLeaving = false;
   }
 
   /** @param {State} state */
@@ -44,13 +43,13 @@ export class Exercise {
       store.set({ commands: this.allCommands });
       this.allCommands = null;
     }
-    if (this.detour?.runId && this.detour.runId !== state.runId) this.detour = null;
-    const key = goal && !this.detour && !state.isOpening && !state.panic ? momentKeyOf(state) : '';
+    const isOwn = () => !this.isLeaving && !store.state.detour;
+    const key = goal && isOwn() && !state.isOpening && !state.panic ? momentKeyOf(state) : '';
     if (key === this.judged) return;
     this.judged = key;
     if (!key) return void (state.verdict && store.set({ verdict: null }));
     // The run may have left its turn meanwhile.
-    judge(session, [], (verdict) => store.set({ verdict }), () => !this.detour).catch(() => {});
+    judge(session, [], (verdict) => store.set({ verdict }), isOwn).catch(() => {});
   }
 
   /**
@@ -78,19 +77,12 @@ export class Exercise {
   async #takeDetour(go) {
     const { store, session } = this;
     const left = await session.save();
-    this.detour = { text: '', left, runId: 0 };
+    this.isLeaving = true;
     try {
-      this.detour = { text: await go(), left, runId: store.state.runId };
+      if (left) store.set({ detour: { text: await go(), left } });
     } catch (error) {
-      this.detour = null;
       store.set({ problem: sentenceOf(error) });
     }
-    store.set({});
-  }
-
-  /** Returns to the reader's own run. */
-  async back() {
-    const left = this.detour?.left;
-    if (left) await this.session.reopen(left);
+    this.isLeaving = false;
   }
 }

@@ -53,7 +53,8 @@ export function wireFiles(store, session, captions, marking, chooseAssertions) {
         throw new Error(`${file.name} is not UTF-8 text: save it as UTF-8.`);
       if (!/^\s*[[{]/.test(text)) await openScript(session, text);
       else offerVersion(store, await session.openRecording(text), `#${await pack(text)}`);
-      if (store.state.article?.homework && !/^\s*[[{]/.test(text)) marking.use({ name: file.name, text });
+      if (store.state.article?.homework && !/^\s*[[{]/.test(text))
+        marking.use({ name: file.name, text });
       store.set({ notice: `Opened ${file.name}` });
     } catch (error) {
       store.set({ problem: sentenceOf(error) });

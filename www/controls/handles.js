@@ -48,7 +48,12 @@ export class Handles {
   update(state) {
     const [{ view, sceneDetails }, { geometry, handles }] = [state, this.scene];
     const isOpen = hasClassroomTools(state);
-    const seen = [isOpen ? view : JSON.stringify(sceneDetails?.sides), geometry, isOpen, state.commands];
+    const seen = [
+      isOpen ? view : JSON.stringify(sceneDetails?.sides),
+      geometry,
+      isOpen,
+      state.commands,
+    ];
     if (!view || !geometry || !sceneDetails || seen.every((it, i) => it === this.seen[i])) return;
     this.seen = seen;
     const sides = sidesOf(view, sceneDetails);

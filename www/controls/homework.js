@@ -72,7 +72,8 @@ export class Homework {
     if (!verdict?.moves.length || verdict === this.noted || !isComplete || task < 0) return;
     this.noted = verdict;
     // Further moves do not spoil a solution.
-    if (verdict.isSolved || !this.tasks.solved[task]) this.set(task, verdict.attempt, verdict.isSolved);
+    if (verdict.isSolved || !this.tasks.solved[task])
+      this.set(task, verdict.attempt, verdict.isSolved);
   }
 
   async #findSeed() {
@@ -120,7 +121,9 @@ export class Homework {
   attemptIn(run) {
     const { article } = this.store.state;
     if (!article || !this.hasBegun) return '';
-    const task = tasksOf(article).findIndex((i) => article.sections[i]?.run === run && article.sections[i].goal);
+    const task = tasksOf(article).findIndex(
+      (i) => article.sections[i]?.run === run && article.sections[i].goal,
+    );
     return this.tasks.work[task] ?? '';
   }
 

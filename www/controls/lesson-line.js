@@ -93,7 +93,8 @@ export class LessonLine {
   /** @param {State} state */
   #drawTry({ commentary, article }) {
     const { lesson, hasClassroomTools } = commentary ?? {};
-    const isTask = article?.homework || article?.sections.some((it) => it.run === lesson?.run && it.goal);
+    const isTask =
+      article?.homework || article?.sections.some((it) => it.run === lesson?.run && it.goal);
     if (lesson?.isTurn || (isTask && lesson?.isFollowed)) return nothing;
     if (!lesson || (lesson.isFollowed && !hasClassroomTools)) return nothing;
     return lesson.isFollowed

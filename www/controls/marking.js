@@ -24,13 +24,15 @@ const FILE_MAX = 32 << 20;
  * @returns {Promise<NamedText[]>}
  */
 function readAll(files) {
-  const textOf = (/** @type {File} */ file) => (file.size > FILE_MAX ? '' : readText(file).catch(() => ''));
+  const textOf = (/** @type {File} */ file) =>
+    file.size > FILE_MAX ? '' : readText(file).catch(() => '');
   return Promise.all(files.map(async (file) => ({ name: file.name, text: await textOf(file) })));
 }
 
 /**
  * Each link in a text, with its source. A text without one counts as a broken submission.
  * @param {NamedText} file
+ * @returns {{ source: string, packed: string | null }[]}
  */
 function linksIn({ name, text }) {
   /** @type {Map<string, number>} */
@@ -39,7 +41,10 @@ function linksIn({ name, text }) {
     for (const [, packed = ''] of line.matchAll(/#hand-in=([\w-]*)/g))
       if (!lines.has(packed)) lines.set(packed, i + 1);
   if (lines.size === 0) return [{ source: name, packed: null }];
-  return [...lines].map(([packed, line]) => ({ source: lines.size > 1 ? `${name}, line ${line}` : name, packed }));
+  return [...lines].map(([packed, line]) => ({
+    source: lines.size > 1 ? `${name}, line ${line}` : name,
+    packed,
+  }));
 }
 
 export class Marking {
@@ -50,7 +55,10 @@ export class Marking {
   constructor(store, session) {
     this.store = store;
     this.session = session;
-    this.dialog = Object.assign(document.createElement('dialog'), { id: 'marking', className: 'wide' });
+    this.dialog = Object.assign(document.createElement('dialog'), {
+      id: 'marking',
+      className: 'wide',
+    });
     this.dialog.setAttribute('aria-labelledby', 'marking-title');
     document.body.append(this.dialog);
     /** The teacher's file. */
@@ -65,7 +73,8 @@ export class Marking {
     this.isOwn = false;
     /** Settles when all submissions so far are marked. */
     this.marked = Promise.resolve();
-    const openLink = (/** @type {string} */ text) => text.includes(HAND_IN) && this.open([{ name: 'link', text }]);
+    const openLink = (/** @type {string} */ text) =>
+      text.includes(HAND_IN) && this.open([{ name: 'link', text }]);
     // By now, the address bar names the run on screen.
     openLink(performance.getEntriesByType('navigation')[0]?.name ?? '');
     addEventListener('hashchange', ({ newURL }) => openLink(newURL));
@@ -79,7 +88,8 @@ export class Marking {
 
   /** @param {NamedText} file */
   use(file) {
-    if (file.text !== this.file?.text) this.all = this.all.map(({ source, packed }) => ({ source, packed }));
+    if (file.text !== this.file?.text)
+      this.all = this.all.map(({ source, packed }) => ({ source, packed }));
     this.file = file;
   }
 
@@ -116,17 +126,31 @@ export class Marking {
       for (let next = left.shift(); next; next = left.shift()) {
         const { source, packed } = next;
         const json = packed === null ? '' : await unpack(packed).catch(() => '');
-        const reason = json ? '' : packed === null ? 'It has no link of a submission.' : 'Its link is damaged, or cut off.';
+        const reason = json
+          ? ''
+          : packed === null
+            ? 'It has no link of a submission.'
+            : 'Its link is damaged, or cut off.';
         next.row = await worker.call('mark', file.text, source, json, reason).catch(() => {
           worker.cancel();
-          return this.session.query('mark', file.text, source, '', 'These moves make the cluster panic.');
+          return this.session.query(
+            'mark',
+            file.text,
+            source,
+            '',
+            'These moves make the cluster panic.',
+          );
         });
         this.#draw();
       }
       worker.cancel();
     };
     const renew = async () => {
-      this.table = await this.session.query('markTable', file.text, this.all.flatMap(({ row }) => (row ? [row] : [])));
+      this.table = await this.session.query(
+        'markTable',
+        file.text,
+        this.all.flatMap(({ row }) => (row ? [row] : [])),
+      );
     };
     try {
       // This refuses a file that is no homework.
@@ -135,7 +159,11 @@ export class Marking {
       await Promise.all(Array.from({ length: WORKERS }, work));
       await renew();
     } catch (error) {
-      [this.problem, this.file, this.table] = [`${file.name}: ${sentenceOf(error)}`, null, [[], '']];
+      [this.problem, this.file, this.table] = [
+        `${file.name}: ${sentenceOf(error)}`,
+        null,
+        [[], ''],
+      ];
     }
     this.#draw();
   }

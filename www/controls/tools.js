@@ -45,9 +45,7 @@ export class Tools {
     const areFew = all.length <= TOOLS_MAX + 1;
     this.root.toggleAttribute('hidden', all.length === 0 || dragged !== null);
     const keepsLoad =
-      !commentary ||
-      view.scenario !== null ||
-      !['shard', 'client'].includes(selection.kind);
+      !commentary || view.scenario !== null || !['shard', 'client'].includes(selection.kind);
     this.load.toggleAttribute('hidden', keepsLoad);
     this.more.toggleAttribute('hidden', areFew);
     setAttribute(this.more, 'aria-expanded', String(this.showsAll));

@@ -51,7 +51,20 @@ export const QUERIES = /** @type {const} */ ({
     'summary',
     'summaryWithSeed',
   ],
-  wasm: ['course', 'currentLoad', 'lessonFile', 'mark', 'markTable', 'seedOfName', 'smallClusterLogs', 'withoutSolutions', 'recentKeys', 'rustTest', 'startingLogs', 'testAssertions'],
+  wasm: [
+    'course',
+    'currentLoad',
+    'lessonFile',
+    'mark',
+    'markTable',
+    'seedOfName',
+    'smallClusterLogs',
+    'withoutSolutions',
+    'recentKeys',
+    'rustTest',
+    'startingLogs',
+    'testAssertions',
+  ],
 });
 
 export class EngineHost {
@@ -96,7 +109,9 @@ export class EngineHost {
     const before = this.#now.run;
     const article = seed === before.seed ? before.article : null;
     const { run } = this.#begin(() => this.#engine.startLessonRun(index, seed, attempt), article);
-    return this.#goTo({ at: run.position.headNs > 0 ? run.playback.head(null) : { to: 'time', at: atNs } });
+    return this.#goTo({
+      at: run.position.headNs > 0 ? run.playback.head(null) : { to: 'time', at: atNs },
+    });
   }
 
   /** @param {string} name */

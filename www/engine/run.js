@@ -124,7 +124,10 @@ export class Run {
   view() {
     const { wasm } = this.source;
     if (wasm && !this.cachedView)
-      [this.cachedView, this.cachedCommentary] = wasm.engine.narratedView(this.showsLogs, this.reading);
+      [this.cachedView, this.cachedCommentary] = wasm.engine.narratedView(
+        this.showsLogs,
+        this.reading,
+      );
     this.cachedView ??= this.playback.view(this.showsLogs);
     return this.cachedView;
   }

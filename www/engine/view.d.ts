@@ -59,8 +59,6 @@ export declare class Engine {
   settings(): Array<Setting>;
   /** Whether the run has the four phases: scenarios and runs with many shards have none. */
   hasPhases(): boolean;
-  /** The script that leads to the first view of a challenge; `null` for other runs. */
-  challengeOpening(): string | null;
   /** Replaces the run by the four phases under another load, with the same seed. */
   startWithLoad(load: Load): null;
   /** Replaces the run by the same one with other rules, and with these logs at its start. Each is a line of a script, without the word `given`. */
@@ -71,12 +69,22 @@ export declare class Engine {
   currentLoad(): Load;
   /** The key of each request that was served in the last second. */
   recentKeys(): Array<Key>;
-  /** Runs one check of the run's challenge; `null` after the last one. The caller restores the memory afterwards. */
-  checkChallenge(index: number): Check | null;
+  /** Judges claims about this moment, or without claims the goals of the run, from the trials so far. */
+  judge(claims: Array<string>, trials: Array<[string, [string, number, number]]>): Verdict;
+  /** Runs the next trial that `judge` needs; `null` if there is none. The caller restores the memory afterwards. */
+  runTrial(claims: Array<string>, trials: Array<[string, [string, number, number]]>): [string, [string, number, number]] | null;
+  /** Refuses a command that the run's exercise does not allow. */
+  checkMove(command: Command): null;
+  /** Repeats the reader's moves with the rule that the exercise lacks. */
+  withRule(): WithRule;
+  /** The logs of a cluster whose futures can be searched. */
+  smallClusterLogs(): Array<StoredLog>;
+  /** The file of the run's lesson. */
+  lessonFile(): string;
   /** Plays the run's lesson; `null` if it has no article. The caller restores the memory afterwards. */
   article(): Article | null;
-  /** Replaces the run by the first or the second one of its lesson. */
-  startLessonRun(run: number): null;
+  /** Replaces the run by another one of its lesson, with this seed. It repeats the attempt, unless that is empty. */
+  startLessonRun(run: number, seed: string, attempt: string): null;
   /** How long a node of this shard must wait before it times out, so that no lease of a lost leader refuses it. */
   nsUntilElection(shard: ShardId, node: NodeId): number;
   /** The moment before the last manual command; `null` if there was none. */
@@ -161,7 +169,7 @@ export declare class Engine {
   commands(): Array<string>;
   /** An example of every command, by topic. */
   commandReference(): Array<CommandReference>;
-  /** The lessons, the four phases and the challenges, in the order of the course. */
+  /** The lessons, the four phases and the exercises, in the order of the course. */
   course(): Array<CourseUnit>;
   /** The other built-in scenarios. */
   scenarios(): Array<Scenario>;
@@ -171,6 +179,14 @@ export declare class Engine {
   addFile(path: string, text: string): null;
   /** The name of the scenario of a saved, a shared or a recorded run; '' if it has none. */
   scenarioOf(recording: string): string;
+  /** A script as it is, or a lesson as others get it: a homework without its solutions. */
+  withoutSolutions(text: string): string;
+  /** The seed of a student's variant. */
+  seedOfName(name: string): string;
+  /** Marks a submission against a teacher's file. With a reason, it gives the row of a broken one instead. */
+  mark(file: string, source: string, json: string, reason: string): [Array<string>, Array<string>];
+  /** These rows as a table with a head, and as a CSV file. */
+  markTable(file: string, rows: Array<[Array<string>, Array<string>]>): [Array<[Array<string>, Array<string>]>, string];
   /** The versions of ShardScope and OpenRaft. */
   versions(): Versions;
 }
@@ -204,10 +220,24 @@ export type Article = {
   switch: string,
   /** The name of the planted bug or the option that takes a rule out; empty if the switch is a choice. */
   rule: string,
+  /** If it is a homework, what tells the versions of its file apart; otherwise empty. */
+  homework: string,
   /** Its text. */
   sections: Array<ArticleSection>,
   /** The first thing that has not gone as the file says; empty if all did. */
   mistake: string, };
+
+export type ArticleGoal = {
+  /** The words of each goal. */
+  items: Array<string>,
+  /** The names of the commands that are allowed. */
+  tools: Array<string>,
+  /** The limit of moves. */
+  movesMax: number | null,
+  /** What helps; may be empty. */
+  hint: string,
+  /** The moves of the file's solution; empty without one, and in a homework. */
+  solution: Array<string>, };
 
 export type ArticleQuestion = {
   /** Its words. */
@@ -227,7 +257,11 @@ export type ArticleSection = {
   /** The moment that the stage shows for it. */
   stop: ArticleStop | null,
   /** The question that follows it. */
-  question: ArticleQuestion | null, };
+  question: ArticleQuestion | null,
+  /** The same in a homework, which does not tell the right answers. */
+  task: ArticleTask | null,
+  /** The goal that follows it. */
+  goal: ArticleGoal | null, };
 
 export type ArticleStop = {
   /** The id of its caption. */
@@ -238,6 +272,14 @@ export type ArticleStop = {
   spans: Array<[number, number]>,
   /** Where it would be false of the Raft paper or of TiKV. */
   deviation: Deviation | null, };
+
+export type ArticleTask = {
+  /** Its words. */
+  text: string,
+  /** Those of each answer. */
+  answers: Array<string>,
+  /** Whether the reader ticks all right answers. */
+  takesSeveral: boolean, };
 
 export type Availability = "writable" | "readable" | "unavailable";
 
@@ -301,18 +343,6 @@ export type CauseSearch = {
   /** The replays that are needed next; none if the search is over. */
   requests: Array<ChangedReplays>, };
 
-export type Challenge = {
-  /** Its name in links. */
-  name: string,
-  /** Its task in a few words. */
-  title: string,
-  /** Its task in a sentence. */
-  goal: string,
-  /** How the test measures it. */
-  method: string,
-  /** What helps. */
-  hint: string, };
-
 export type ChangedReplay = {
   /** The change, as in [`ChangedReplays`]. */
   change: string,
@@ -328,10 +358,14 @@ export type ChangedReplays = {
   count: number, };
 
 export type Check = {
-  /** What was measured, in a sentence; empty if a precondition holds. */
+  /** Whether it holds; `None` while the outcome of a trial is missing. */
+  holds: boolean | null,
+  /** What is the case. */
   text: string,
-  /** Where the run shows the failure; `None` if the requirement is met. */
-  failure: Evidence | null, };
+  /** A script that shows this, from this moment on; may be empty. */
+  script: string,
+  /** An earlier moment that shows it. */
+  pastNs: number | null, };
 
 export type Client = {
   /** 1, 2, …. The page calls it `client 1`, messages call it `c1`. */
@@ -554,11 +588,7 @@ export type Commentary = {
   /** Whether the election timers are held. */
   holdsTimers: boolean,
   /** The requests of a lesson or of commands, unless the run has a load. */
-  client: ClientHistory | null,
-  /** The challenge that the run belongs to. */
-  challenge: Challenge | null,
-  /** The nodes that count as upgraded, if that challenge asks for it. */
-  upgraded: Array<number>, };
+  client: ClientHistory | null, };
 
 export type ComparedEvent = {
   /** When it happened in each run. */
@@ -602,7 +632,9 @@ export type CourseUnit = {
   /** Its name in links; empty for the four phases. */
   name: string,
   /** Its question or its task. */
-  title: string, };
+  title: string,
+  /** Whether the reader makes the moves. */
+  isExercise: boolean, };
 
 export type DecisionPoint = {
   /** The moment from which on random choices differ; `None` if they differ from the start. */
@@ -671,12 +703,6 @@ export type EventView = {
   node: number | null,
   /** The shard that it is about. */
   shard: number | null, };
-
-export type Evidence = { "kind": "present" } | { "kind": "afterCrash",
-  /** The id of the first node. */
-  node: number, } | { "kind": "past",
-  /** Its time. */
-  ns: number, };
 
 export type Experiment = {
   /** Its short name. */
@@ -833,10 +859,12 @@ export type KeySpace = {
   heat: Array<number>, };
 
 export type Lesson = {
-  /** 1 for the run after the lesson's switch, and otherwise 0. */
+  /** Its position among the runs of the lesson's file. */
   run: number,
-  /** Whether it has had no commands but those of the lesson. */
-  isFollowed: boolean, };
+  /** Whether it has had no commands but those of the lesson, and has not reached a goal. */
+  isFollowed: boolean,
+  /** Whether it has reached its goal, so that the reader makes the moves. */
+  isTurn: boolean, };
 
 export type Link = {
   /** The sending node. */
@@ -1350,18 +1378,11 @@ export type ReaderState = {
   /** Since when the cluster has only been serving while the page waits for a click. */
   waitingSinceNs: number | null,
   /** When the page's own first script ends. Playback does not stop there. */
-  openingEndNs: number | null,
-  /** The moment from which a challenge was tested. The verdict is not stored: the page repeats the test, so that
- * nobody can edit it. */
-  testedAt: Moment | null,
-  /** Whether the moment on screen lies in the test's copy of the run. */
-  isInTest: boolean, };
+  openingEndNs: number | null, };
 
 export type Reading = {
   /** Since when the cluster has only been serving while the page waits for a click. That time ages no sentence. */
-  waitingSinceNs: number | null,
-  /** The last test of a challenge. */
-  test: TestResult | null, };
+  waitingSinceNs: number | null, };
 
 export type Remark = {
   /** The replica's id. */
@@ -1872,6 +1893,18 @@ export type StopConditions = {
 
 export type StopReason = "targetReached" | "paused" | "phaseEnd" | "violation" | "event" | "scriptEnd";
 
+export type StoredLog = {
+  /** Its node. */
+  node: NodeId,
+  /** The number of entries that a snapshot has replaced. */
+  purged: number,
+  /** The terms of the entries after those. */
+  terms: Array<number>,
+  /** The last entry that it knows to be committed. */
+  commit: number,
+  /** Whether it votes, as far as it knows. */
+  votes: boolean, };
+
 export type TestAssertions = {
   /** No property is violated. */
   noViolation: boolean,
@@ -1884,13 +1917,7 @@ export type TestAssertions = {
   /** The digest is unchanged. This holds only for the build that made the recording. */
   sameDigest: boolean, };
 
-export type TestResult = {
-  /** `None` while it runs. */
-  hasPassed: boolean | null,
-  /** The text of its last check. */
-  text: string, digest: string, timeNs: number, };
-
-export type Topic = "" | "add-learner" | "answer" | "applied" | "apply-split" | "balancing" | "campaign" | "caught-up" | "child-leads" | "clocks" | "commit" | "compacted" | "confirming" | "copied" | "crash" | "deposed" | "destroy" | "diverged" | "drain" | "dropped" | "ending" | "first-commit" | "goal" | "half-lost" | "healed" | "held" | "hot" | "is-hot" | "isolated" | "joint" | "late" | "leader" | "leads" | "learner-given-up" | "lease-ended" | "leave-joint" | "lesson" | "load" | "logged" | "majority" | "merge-absorb" | "merge-cancelled" | "merge-confirm" | "merged" | "merge-decide" | "merge-freeze" | "merge-propose" | "merge-start" | "minority" | "mismatch" | "moved" | "move-requested" | "not-carried-out" | "not-resent" | "not-won" | "old-entry" | "overwritten" | "own-learners" | "own-split" | "pre-vote" | "promote" | "propose-split" | "refused" | "remove" | "repaired" | "replacing" | "request" | "resent" | "restart" | "room" | "script-waits" | "separated" | "silence" | "slept" | "snapshot" | "split" | "split-lost" | "split-requested" | "split-vote" | "stale-read" | "stale-route" | "start" | "stepped-down" | "stuck" | "timers" | "transfer" | "transfer-failed" | "transfer-requested" | "two-shards" | "vote" | "woke" | "won" | "won-back" | "write-passes" | "written";
+export type Topic = "" | "add-learner" | "answer" | "applied" | "apply-split" | "balancing" | "campaign" | "caught-up" | "child-leads" | "clocks" | "commit" | "compacted" | "confirming" | "copied" | "crash" | "deposed" | "destroy" | "diverged" | "drain" | "dropped" | "ending" | "first-commit" | "half-lost" | "healed" | "held" | "hot" | "is-hot" | "isolated" | "joint" | "late" | "leader" | "leads" | "learner-given-up" | "lease-ended" | "leave-joint" | "lesson" | "load" | "logged" | "majority" | "merge-absorb" | "merge-cancelled" | "merge-confirm" | "merged" | "merge-decide" | "merge-freeze" | "merge-propose" | "merge-start" | "minority" | "mismatch" | "moved" | "move-requested" | "not-carried-out" | "not-resent" | "not-won" | "old-entry" | "overwritten" | "own-learners" | "own-split" | "pre-vote" | "promote" | "propose-split" | "refused" | "remove" | "repaired" | "replacing" | "request" | "resent" | "restart" | "room" | "script-waits" | "separated" | "silence" | "slept" | "snapshot" | "split" | "split-lost" | "split-requested" | "split-vote" | "stale-read" | "stale-route" | "start" | "stepped-down" | "stuck" | "timers" | "transfer" | "transfer-failed" | "transfer-requested" | "two-shards" | "vote" | "woke" | "won" | "won-back" | "write-passes" | "written";
 
 export type Traffic = {
   /** The kind. */
@@ -1901,6 +1928,18 @@ export type Traffic = {
   bytes: number, };
 
 export type Trouble = "down" | "paused" | "cut_off" | "unreachable" | "disk_full" | "disk_stuck" | "no_data" | "apply_stuck" | "snapshot_stuck";
+
+export type Verdict = {
+  /** One for each claim or goal. */
+  checks: Array<Check>,
+  /** The limit of the exercise that the attempt breaks; empty if there is none. */
+  problem: string,
+  /** Whether all goals are met within the limits. */
+  isSolved: boolean,
+  /** The reader's moves, in words. */
+  moves: Array<string>,
+  /** Their commands and a mark at this moment, as JSON: what a student hands in. */
+  attempt: string, };
 
 export type Versions = {
   /** The version of ShardScope. */
@@ -1979,3 +2018,11 @@ export type Violation = {
   text: string,
   /** The event at which it was found. */
   event: EventView, };
+
+export type WithRule = {
+  /** That run. */
+  recording: string,
+  /** The moment at which the first move has had another effect, or else the end. */
+  atNs: number,
+  /** What is different then. */
+  text: string, };

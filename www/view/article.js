@@ -6,7 +6,7 @@ import { tasksOf } from '../controls/homework.js';
 import { buttonById, byId } from '../dom.js';
 import { guard, html, nothing, render } from '../vendor/lit-html.js';
 import { drawDeviation } from './deviations.js';
-import { drawGoal, drawScore } from './goal.js';
+import { drawDetour, drawGoal, drawScore } from './goal.js';
 import { drawHandIn, drawName, drawProgress, drawTask } from './homework.js';
 import { askedOf, foldOf, isAsking, isBuilding, placeOf, showsText } from './lesson.js';
 import { drawProse } from './prose.js';
@@ -46,13 +46,23 @@ export class ArticleView {
     const place = Math.max(placeOf(state), turn);
     const asks = isAsking(state) && !state.playing;
     document.body.classList.toggle('reading', isReading);
-    document.body.classList.toggle('following', turn < 0 ? place >= 0 : Boolean(state.saved?.isUnchanged));
+    document.body.classList.toggle(
+      'following',
+      turn < 0 ? place >= 0 : Boolean(state.saved?.isUnchanged),
+    );
     document.body.classList.toggle('building', isBuilding(state));
     document.body.classList.toggle('crowded', (state.view?.nodes.length ?? 0) > FEW_NODES);
     document.body.classList.toggle('asking', asks);
     render(isReading ? nothing : this.#drawAlone(state, asks), this.belowHeadline);
     const { homework } = this.steps;
-    const ofTasks = [state.verdict, turn >= 0 && state.playing, this.exercise.detour, homework.hasBegun, homework.tasks, homework.uncopied];
+    const ofTasks = [
+      state.verdict,
+      turn >= 0 && state.playing,
+      state.detour,
+      homework.hasBegun,
+      homework.tasks,
+      homework.uncopied,
+    ];
     const [seen, before] = [[article, place, isReading, answers, ...ofTasks], this.seen];
     if (seen.every((it, i) => it === before[i])) return;
     this.seen = seen;
@@ -62,8 +72,8 @@ export class ArticleView {
     if (!isReading || place < 0) return;
     if (!isSame || before[3] !== answers) this.#scroll(state, isSame);
     // On a phone, the goal lies below the text that explains it.
-    const progress = `${state.verdict?.isSolved} ${this.exercise.detour?.text}`;
-    if (turn >= 0 && progress !== this.progress && (state.verdict?.isSolved || this.exercise.detour))
+    const progress = `${state.verdict?.isSolved} ${state.detour?.text}`;
+    if (turn >= 0 && progress !== this.progress && (state.verdict?.isSolved || state.detour))
       this.root.querySelector('.goal')?.scrollIntoView({ block: 'nearest' });
     this.progress = progress;
   }
@@ -87,7 +97,7 @@ export class ArticleView {
       const isFirst = sections.findIndex((it) => it.run === section.run && it.stop) === i;
       // The text after a goal may give its solution away.
       const goalAt = sections.findIndex((it) => it.run === section.run && it.goal);
-      const isRevealed = turn === goalAt && (state.verdict?.isSolved || this.exercise.detour);
+      const isRevealed = turn === goalAt && (state.verdict?.isSolved || state.detour);
       if ((isClosed && !isFirst) || (goalAt >= 0 && i > goalAt && !isRevealed)) return nothing;
       const show = (/** @type {Event} */ { target }) => {
         const isOther = target instanceof Element && target.closest('a, button:not(.go-here)');
@@ -151,8 +161,10 @@ export class ArticleView {
    * @param {boolean} asks
    */
   #drawAlone(state, asks) {
+    if (state.detour) return drawDetour(state.detour.text);
     const goal = state.article?.sections[turnOf(state)]?.goal;
-    if (goal) return html`<p role="status"><b>Goal:</b> ${goal.items.join(' ')} ${drawScore(goal, state)}</p>`;
+    if (goal)
+      return html`<p role="status"><b>Goal:</b> ${goal.items.join(' ')} ${drawScore(goal, state)}</p>`;
     const index = asks ? foldOf(state) : askedOf(state);
     const question = state.article?.sections[index]?.question;
     if (question && asks) return this.#drawQuestion(question, index, undefined, true);

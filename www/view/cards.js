@@ -109,7 +109,7 @@ export class Cards {
    * @param {Geometry} geometry
    * @param {State} state
    */
-  update(view, geometry, { selection, isDetailed, sceneDetails: details, commentary }) {
+  update(view, geometry, { selection, isDetailed, sceneDetails: details }) {
     const { sides = [], busyMs = [] } = details ?? {};
     const holders = view.replicas.filter((r) => r.role !== 'tombstone').map((r) => r.node);
     const isEmpty = (/** @type {Node} */ { id, sleepingReplicas }) =>

@@ -66,7 +66,8 @@ export class Exhibit {
     /** @type {(command: string, button: unknown) => unknown} */
     const ifAllowed = (command, button) => (state.commands.includes(command) ? button : nothing);
     // The search would solve a task for its reader.
-    const canAsk = shards.length === 1 && !state.article?.homework && !state.commentary?.lesson?.isTurn;
+    const canAsk =
+      shards.length === 1 && !state.article?.homework && !state.commentary?.lesson?.isTurn;
     /** @type {Command[]} */
     const repairs = nodes
       .filter((it) => it.noClients)

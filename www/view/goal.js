@@ -16,7 +16,7 @@ const movesOf = (/** @type {number} */ count) => `${count} ${count === 1 ? 'move
 export function drawGoal(goal, state, exercise, startAgain) {
   const { items, hint, solution } = goal;
   const { verdict, playing } = state;
-  if (exercise.detour?.text) return drawDetour(exercise.detour.text, exercise);
+  if (state.detour) return drawDetour(state.detour.text);
   /** @type {(text: string, check: Check | undefined) => unknown} */
   const drawItem = (text, check) => {
     const holds = check?.holds ?? null;
@@ -54,12 +54,8 @@ export function drawScore({ movesMax, solution }, { verdict }) {
   return html`${result} ${solution.length > 0 ? `The fewest that we know: ${solution.length}.` : nothing}`;
 }
 
-/**
- * @param {string} text
- * @param {Exercise} exercise
- */
-function drawDetour(text, exercise) {
+/** @param {string} text */
+export function drawDetour(text) {
   const [first, ...rest] = text.split('\n');
-  return html`<div class="goal" role="status" data-testid="detour"><p><b>${first}</b></p>${rest.map((it) => html`<p>${it}</p>`)}
-    <p class="row"><button type="button" @click=${() => exercise.back()}>Back to my run</button></p></div>`;
+  return html`<div class="goal" role="status" data-testid="detour"><p><b>${first}</b></p>${rest.map((it) => html`<p>${it}</p>`)}</div>`;
 }

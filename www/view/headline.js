@@ -96,9 +96,7 @@ export function identityOf(caption) {
  * @param {State} state
  */
 export function focusOf(state) {
-  return state.isDetailed || isBuilding(state)
-    ? null
-    : (headlineOf(state)?.focus ?? null);
+  return state.isDetailed || isBuilding(state) ? null : (headlineOf(state)?.focus ?? null);
 }
 
 /**

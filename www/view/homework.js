@@ -52,7 +52,13 @@ export function drawTask({ text, answers, takesSeveral }, index, homework) {
 export function drawProgress(article, run, { tasks }) {
   const own = tasksOf(article).flatMap((section, i) => {
     const { run: its, goal } = article.sections[section] ?? {};
-    const state = goal ? (tasks.solved[i] ? 'solved' : 'not solved') : tasks.work[i] ? 'answered' : 'not answered';
+    const state = goal
+      ? tasks.solved[i]
+        ? 'solved'
+        : 'not solved'
+      : tasks.work[i]
+        ? 'answered'
+        : 'not answered';
     return its === run ? `Task ${i + 1}: ${state}` : [];
   });
   return html`<p class="paper">${own.join(' · ')}</p>`;
@@ -68,7 +74,8 @@ export function drawHandIn(article, homework, marking) {
   const left = tasksOf(article).flatMap((section, i) =>
     (article.sections[section]?.goal ? tasks.solved[i] : tasks.work[i]) ? [] : i + 1,
   );
-  const check = async () => marking.open([{ name: 'this page', text: await homework.link() }], true);
+  const check = async () =>
+    marking.open([{ name: 'this page', text: await homework.link() }], true);
   const forStudent = html`<div class="goal" id="hand-in" tabindex="-1" role="group" aria-label="Hand in">
     <p><b>Hand in</b> your name, answers and moves. ${left.length > 0 ? `Still open: ${left.join(', ')}.` : 'All tasks are done.'} After a change, hand in anew.</p>
     <p class="row"><button type="button" @click=${() => homework.copy(homework.link())}>Copy my link</button><button type="button" @click=${() => homework.saveFile()}>Save my file</button>${marking.isBuiltIn ? html`<button type="button" aria-haspopup="dialog" @click=${check}>Check my answers</button>` : nothing}</p></div>`;

@@ -18,7 +18,7 @@ import { remediesFor } from './remedy.js';
  * `isEncore` means that the story is over, and the command only repeats a part of it.
  * @typedef {{
  *   label: string, about: string, busy: boolean, command?: Command, scenario?: string, plays?: boolean, skips?: boolean,
- *   steps?: boolean, answers?: boolean, resumes?: boolean, isEncore?: boolean, opensGallery?: boolean, goesOn?: boolean, calls?: 'playEffect',
+ *   steps?: boolean, answers?: boolean, resumes?: boolean, isEncore?: boolean, opensGallery?: boolean, goesOn?: boolean, calls?: 'playEffect' | 'undo',
  * }} Action
  */
 
@@ -104,6 +104,7 @@ export function nextAction(state) {
       : 'See what happens next';
     return { label: failure ? 'See it fail' : 'Keep playing', about, busy: false, plays: true };
   }
+  if (state.detour) return { label: 'Back to my run', about: '', busy: false, calls: 'undo' };
   if (state.commentary?.lesson?.isTurn) return inTurn(state);
   if (placeOf(state) >= 0) return inLesson(state);
   if (isByHand(state)) return letTimePass(playing);

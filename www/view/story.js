@@ -55,9 +55,7 @@ export class Story {
     const phase = running > 0 ? 'busy' : String(completed);
     setAttribute(document.body, 'data-phase', phase);
     // Neither a scenario nor a run that starts with several shards has phases.
-    const hasPhases =
-      view.scenario === null &&
-      Boolean(next || completed || running);
+    const hasPhases = view.scenario === null && Boolean(next || completed || running);
     byId('phases').toggleAttribute('hidden', !hasPhases);
     document.body.classList.toggle('no-phases', !hasPhases);
     this.phases.forEach((button, i) => {

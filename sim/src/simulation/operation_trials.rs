@@ -80,7 +80,9 @@ impl Futures<'_> {
         // The first election is no outage, and neither is what has happened before the reader's turn.
         let since_ns = self.now.narrator.turn().map_or(0, |it| it.time.as_nanos());
         let all = self.now.interruptions().into_iter();
-        let failures = all.filter(|it| it.is_failure() && it.from_ns > since_ns);
+        let failures = all.filter(|it| {
+            it.is_failure() && it.from_ns > 0 && it.to_ns.is_none_or(|ns| ns > since_ns)
+        });
         let Some(outage) = failures.min_by_key(|it| it.from_ns) else {
             return Finding::new(true, "No key has had a write outage.".into());
         };

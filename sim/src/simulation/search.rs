@@ -21,6 +21,11 @@ const PROBES_MAX: usize = 16;
 /// With one entry in each message, a long log takes several waits to reach a majority.
 const REPAIR_WAITS_MAX: usize = 12;
 
+/// Stands in a plan for the wait until all nodes have started, and no voter expects its leader any more.
+const LEASE: &str = "wait";
+/// A node that starts repeats its question about its disk after a second.
+const START_MAX_MS: u64 = 5_000;
+
 /// One future.
 #[derive(Clone)]
 struct Plan {
@@ -112,11 +117,11 @@ impl Futures<'_> {
 
     /// The winner and the script of a plan that succeeds.
     fn search(&mut self, plans: &[Plan]) -> Option<(NodeId, String)> {
-        let (plan, mut shortest) = plans.iter().find_map(|it| Some((it, self.try_plan(it)?)))?;
-        let mut plan = plan.clone();
-        // The first line holds the timers.
+        let (full, mut shortest) = plans.iter().find_map(|it| Some((it, self.try_plan(it)?)))?;
+        let mut plan = full.clone();
+        // The first line holds the timers. A wait is no move, so it stays.
         let removable = if self.shortens { plan.preparation.len() } else { 0 };
-        for at in (1..removable).rev() {
+        for at in (1..removable).rev().filter(|at| full.preparation[*at] != LEASE) {
             let mut shorter = plan.clone();
             shorter.preparation.remove(at);
             if let Some(found) = self.try_plan(&shorter).filter(|it| it.1 <= shortest.1) {
@@ -146,8 +151,11 @@ impl Futures<'_> {
 
 impl Plan {
     fn run(&self, run: &mut Simulation, script: &mut String) -> bool {
-        let is_prepared = self.preparation.iter().all(|line| run.follow(line, script))
-            && self.cleaner.is_none_or(|leader| run.clean(leader, script));
+        let is_prepared = self.preparation.iter().all(|line| {
+            if line == LEASE { run.outlast_leases(script) } else { run.follow(line, script) }
+        }) && self
+            .cleaner
+            .is_none_or(|leader| run.clean(leader, self.entry.unwrap_or_default(), script));
         if !is_prepared || !run.elect(self.candidate, script) {
             return false;
         }
@@ -210,13 +218,20 @@ impl Simulation {
         // A node that starts first asks the others about its disk.
         lines.push("heal".into());
         let down = cluster.nodes.iter().filter(|it| it.status() == NodeStatus::Down || crashes(it));
-        lines.extend(down.map(|it| format!("restart {}", it.id())).chain([self.lease()]));
+        lines.extend(down.map(|it| format!("restart {}", it.id())).chain([LEASE.into()]));
         lines
     }
 
-    /// A line that waits until a restarted node has checked its disk, and no voter expects its leader any more.
-    fn lease(&self) -> String {
-        format!("wait {} ms", self.options().election_timeout_ms.1 + 500)
+    fn outlast_leases(&mut self, script: &mut String) -> bool {
+        let mut waited_ms = 0;
+        while waited_ms < START_MAX_MS && self.cluster.nodes.iter().any(Node::is_checking_disk) {
+            self.wait(100_000_000);
+            waited_ms += 100;
+        }
+        let lease_ms = self.options().election_timeout_ms.1 + 100;
+        self.wait(lease_ms * 1_000_000);
+        *script += &format!("wait {} ms\n", waited_ms + lease_ms);
+        true
     }
 
     /// A line that waits for so many round trips with their flushes.
@@ -234,8 +249,8 @@ impl Simulation {
         })
     }
 
-    /// Elects a leader that delivers to each follower only what it takes to delete a conflict, and then crashes it.
-    fn clean(&mut self, leader: NodeId, script: &mut String) -> bool {
+    /// Elects a leader that delivers to each holder of an entry only what it takes to delete a conflict, and then crashes it.
+    fn clean(&mut self, leader: NodeId, (index, term): (u64, u64), script: &mut String) -> bool {
         let mut logs = StoredLog::all(&self.cluster);
         let Some(own) = logs.extract_if(.., |it| it.node == leader).next() else { return false };
         for log in &logs {
@@ -245,7 +260,7 @@ impl Simulation {
         if !self.elect(leader, script) {
             return false;
         }
-        for log in logs.iter().filter(|it| conflict(&own, it)) {
+        for log in logs.iter().filter(|it| it.has(index, Some(term))) {
             for _ in 0..PROBES_MAX {
                 if self.stored_log(log.node).is_some_and(|it| conflict(&own, &it)) {
                     self.follow(&format!("release_message append {leader} {}", log.node), script);
@@ -253,9 +268,8 @@ impl Simulation {
                 }
             }
         }
-        let rest =
-            format!("isolate {leader}\ncrash {leader}\nheal\nrestart {leader}\n{}", self.lease());
-        self.follow(&rest, script)
+        let restart = format!("isolate {leader}\ncrash {leader}\nheal\nrestart {leader}");
+        self.follow(&restart, script) && self.outlast_leases(script)
     }
 }
 
