@@ -9,19 +9,23 @@ use crate::deviation::Deviation;
 use crate::error::{Error, ScriptError};
 use crate::exercise::moves_of;
 use crate::lesson::{
-    Case, Cue, Facts, Finding, Goal, Known, Prose, Query, Question, Section, Stop, Style, Words,
+    Case, Cue, Facts, Finding, Goal, Known, LessonRun, Prose, Query, Question, Section, Stop,
+    Style, Words,
 };
 use crate::narrator::Picture;
 use crate::options::Options;
 use crate::scenario::Scenario;
 use crate::script::Script;
 use crate::simulation::{Budget, Futures, Simulation};
+use shardscope_core::order::Order as _;
 use shardscope_engine::cluster::TimedCommand;
 
 /// No lesson waits this long for an event.
 const WAIT_MAX: Duration = Duration::from_secs(30);
 /// A stop may come after the last command. This is enough for several elections.
 const AFTER_SCRIPT: Duration = Duration::from_secs(10);
+/// By this time after its last stop, a script has ended.
+const SCRIPT_END_NS: u64 = 20_000;
 /// The page plays a lesson before it shows it, so a long one would keep its reader waiting.
 const SCRIPT_MAX_NS: u64 = 300_000_000_000;
 /// How long the reader follows the messages after a request, after another command, and before an event.
@@ -44,8 +48,8 @@ pub struct Article {
     pub paper: String,
     /// The parts of the stage that it has not introduced.
     pub hidden: Vec<String>,
-    /// Whether its client sends a request. Otherwise the stage needs no keys.
-    pub has_requests: bool,
+    /// For each run, whether its client sends a request. Otherwise the stage needs no keys.
+    pub has_requests: Vec<bool>,
     /// The name of each of its runs in links.
     pub runs: Vec<String>,
     /// The label of the switch between two runs; empty without a second one.
@@ -189,10 +193,7 @@ impl Article {
             title: lesson.title.clone(),
             paper: lesson.paper.clone(),
             hidden: lesson.hidden.clone(),
-            has_requests: lesson.runs.iter().any(|run| {
-                run.commands.iter().any(is_request)
-                    || run.goal.as_ref().is_some_and(|it| it.tools.contains(&"write"))
-            }),
+            has_requests: lesson.runs.iter().map(has_requests).collect(),
             runs: runs.iter().map(Scenario::name).collect(),
             switch: lesson.switch.iter().map(|it| it.label.as_str()).collect(),
             rule: if is_rule { name_of_change(&played[0].options, &played[1].options) } else { "" }
@@ -202,6 +203,11 @@ impl Article {
             mistake: played.into_iter().find_map(|it| it.mistake).unwrap_or_default(),
         }
     }
+}
+
+fn has_requests(run: &LessonRun) -> bool {
+    run.commands.iter().any(is_request)
+        || run.goal.as_ref().is_some_and(|it| it.tools.contains(&"write"))
 }
 
 fn is_request(command: &Command) -> bool {
@@ -278,7 +284,10 @@ impl<'a> Played<'a> {
         let next_ns = self.pictures.get(at + 1).map(|next| next.told_ns);
         let latest_ns = command_ns.into_iter().chain(next_ns).min().unwrap_or(u64::MAX);
         let deviation = self.stops.iter().find(|it| it.id == id)?.deviation;
-        let at_ns = holds_ns.min(latest_ns.saturating_sub(1)).max(told_ns + 1);
+        // A reader takes over after the script, whose last line waits for a moment.
+        let is_turn = next_ns.is_none() && self.scenario.goal().is_some();
+        let least_ns = if is_turn { SCRIPT_END_NS } else { 1 };
+        let at_ns = holds_ns.min(latest_ns.saturating_sub(1)).max(told_ns + least_ns);
         Some(ArticleStop { id: id.into(), at_ns, spans: self.spans(at, at_ns), deviation })
     }
 
@@ -295,7 +304,7 @@ impl<'a> Played<'a> {
         let last = (told_ns.saturating_sub(if is_event { LEAD_IN_NS } else { 0 }), at_ns);
         let mut all: Vec<_> = of_commands.map(|(at, ns)| (at, at_ns.min(at + ns))).collect();
         all.push(last);
-        all.sort_unstable();
+        all.order();
         let mut spans: Vec<(u64, u64)> = Vec::new();
         for (from, to) in all {
             match spans.last_mut() {

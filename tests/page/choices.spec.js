@@ -43,9 +43,9 @@ test('the challenge of the sites fails as it begins, and shows the site that it 
   page,
 }) => {
   await open(page, '?speed=100#scenario=challenge-sites');
-  await button(page, 'Test my cluster').click();
-  await expect(page.locator('#headline')).toContainText(
+  await expect(page.getByTestId('checks')).toContainText(
     'If site 1 crashes, keys 1–60 stay unavailable',
   );
+  await button(page, 'Show me').click();
   await expect(button(page, 'Restart site 1')).toBeVisible();
 });

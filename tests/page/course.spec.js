@@ -43,7 +43,7 @@ test('the main button leads through the course, and each stage fits a phone', as
     await expect(page.locator('#headline')).not.toHaveText(headline);
   }
   await expect(page).toHaveURL(/#scenario=challenge-throughput$/);
-  expect(titles.size).toBe(26);
+  expect(titles.size).toBe(33);
   await openCourse(page);
   await expect(page.locator('#course-list .done')).toHaveCount(27);
 });
@@ -63,9 +63,9 @@ test('the next visit has the ticks, and continues the course', async ({ page }) 
 
   await open(page);
   await expect(page.locator('body')).toHaveAttribute('data-phase', '1');
-  await expect(page.locator('#course')).toContainText('1/31');
+  await expect(page.locator('#course')).toContainText('1/39');
   await page.getByRole('link', { name: 'Continue the course' }).click();
-  await expect(page.locator('#question')).toContainText('Who becomes the next leader?');
+  await expect(page.locator('#question')).toContainText('Break it: lose a confirmed write');
 });
 
 for (const query of ['', '&lecture', '&embed']) {

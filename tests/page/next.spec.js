@@ -44,14 +44,14 @@ test('Page Down alone leads through all units', { tag: '@nightly' }, async ({ pa
   await open(page, '?speed=100#scenario=one-server');
   await comeToRest(page);
   const units = new Set();
-  while (!(await button(page, 'What else can happen?').isVisible())) {
+  while (!(await page.getByLabel('Your name').isVisible())) {
     await goOn(page, () => page.keyboard.press('PageDown'));
     // The four phases show no place.
     units.add(
-      Number(/(\d+) of 31/.exec((await page.locator('#place').textContent()) ?? '')?.[1] ?? 20),
+      Number(/(\d+) of 39/.exec((await page.locator('#place').textContent()) ?? '')?.[1] ?? 26),
     );
   }
-  expect([...units]).toEqual(Array.from({ length: 31 }, (_, i) => i + 1));
+  expect([...units]).toEqual(Array.from({ length: 39 }, (_, i) => i + 1));
 });
 
 test('Page Down and the main button go the same way through a lesson', { tag: '@nightly' }, async ({

@@ -67,8 +67,7 @@ async function act(page, seed, count) {
     ];
     const before = await shown();
     await next.dispatchEvent('click');
-    // The same test gives the same verdict.
-    if (!before[1]?.startsWith('Not yet')) await expect.poll(shown).not.toEqual(before);
+    await expect.poll(shown).not.toEqual(before);
   };
   const actions = [
     drag('.chip'),

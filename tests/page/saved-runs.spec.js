@@ -66,30 +66,16 @@ test(
   async ({ page, browser }) => {
     await open(page, '?speed=100#scenario=challenge-throughput');
     const own = await digest(page);
-    await button(page, 'Test my cluster').click();
-    await expect(page.locator('#headline')).toContainText('Not yet. If n4 crashes');
+    await button(page, 'Show me').click();
+    await expect(columnOf(page, 4)).toHaveText('n4 down');
     const { file } = await share(page);
     expect(file.toString()).not.toContain('crash');
-    const { verdict } = await expectAllWaysOut(page, await newProfile(browser));
-    expect(verdict).toContain('✗ If n4 crashes');
     await page.keyboard.press('Control+z');
     await expect(page.getByTestId('digest')).toHaveText(own);
     await expect(page.getByTestId('branches')).toBeHidden();
     await expectAllWaysOut(page, await newProfile(browser));
   },
 );
-
-test('a verdict is not the headline of another branch', NIGHTLY, async ({ page, browser }) => {
-  await open(page, '?speed=100#scenario=challenge-upgrade');
-  await button(page, 'Test my cluster').click();
-  await expect(page.locator('#headline')).toContainText('Not yet.');
-  await page.locator('[data-power="5"]').click();
-  await expect(columnOf(page, 5)).toHaveText('n5 down');
-  await page.locator('#undo').click();
-  await expect(columnOf(page, 5)).toHaveText('n5');
-  await expect(page.locator('#headline')).not.toContainText('Not yet.');
-  await expectAllWaysOut(page, await newProfile(browser));
-});
 
 test('Share pauses, and a file opens at its rewound moment', NIGHTLY, async ({ page, browser }) => {
   await open(page, '?speed=1');

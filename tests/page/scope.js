@@ -57,9 +57,6 @@ const PREFIXES = [
   'What else can happen?',
   'Next lesson',
   'Your turn',
-  'Test my cluster',
-  'Back to my cluster',
-  'Undo this step',
 ];
 
 /**

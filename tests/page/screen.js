@@ -14,8 +14,6 @@ export function screenOf(page) {
   return page.evaluate(() => {
     const texts = (/** @type {string} */ selector) =>
       [...document.querySelectorAll(selector)].map((it) => it.textContent?.trim()).join(' | ');
-    // The checks of an earlier cluster are only a reminder.
-    const hasVerdict = texts('#goal p').includes('This test:');
     return {
       digest: texts('[data-testid=digest]'),
       timeNs: document.querySelector('[data-testid=time]')?.getAttribute('data-ns'),
@@ -24,7 +22,7 @@ export function screenOf(page) {
       sceneSize: document.querySelector('.chip')?.closest('svg')?.getAttribute('viewBox'),
       headline: texts('#headline'),
       paragraph: texts('#article [aria-current] h3'),
-      verdict: hasVerdict ? texts('[data-testid=checks] li') : '',
+      moves: /\d+ moves?/.exec(texts('[data-testid=verdict]'))?.[0],
       answer: texts('[data-testid=prediction] p, [data-testid=result]'),
       mainButton: texts('#next'),
       problem: texts('#problem:not([hidden]) p'),

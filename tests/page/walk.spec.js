@@ -17,8 +17,17 @@ const MORE_LESSONS = [
   'data-centres',
 ];
 const CHALLENGES = ['throughput', 'latency', 'upgrade', 'sites'].map((it) => `challenge-${it}`);
+const PUZZLES = ['lose-a-write', 'figure-8', 'write-in-a-split'];
 /** The walks begin in these in turn. The four phases have no name. */
-const STARTS = [['classroom'], LESSONS, [''], CHALLENGES, MORE_LESSONS, ['classroom'], ['']];
+const STARTS = [
+  ['classroom'],
+  LESSONS,
+  [''],
+  [...CHALLENGES, ...PUZZLES],
+  MORE_LESSONS,
+  ['classroom'],
+  [''],
+];
 const ACTIONS_MAX = 3;
 
 /** What a reader can click, with the likelier ones more than once. */

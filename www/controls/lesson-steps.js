@@ -43,6 +43,8 @@ export class LessonSteps {
   /** @param {1 | -1} by */
   move(by) {
     const { state } = this.store;
+    const name = document.getElementById('student');
+    if (name) return name.focus();
     // A click that hurries the run on must not skip a question that has only just appeared.
     if (by > 0 && state.playing && isAsking(state)) return this.show(placeOf(state), false);
     const step = stepOf(state, by);
@@ -55,7 +57,7 @@ export class LessonSteps {
     const run = commentary?.lesson?.run ?? 0;
     const next = article?.sections.findIndex((it) => it.stop && it.run > run) ?? -1;
     if (next >= 0) return this.show(next, false);
-    return document.querySelector('#student, #hand-in')?.scrollIntoView({ block: 'center' });
+    return document.getElementById('hand-in')?.focus();
   }
 
   /** Drops the reader's moves in the exercise of this run. */

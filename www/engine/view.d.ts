@@ -213,7 +213,7 @@ export type Article = {
   /** The parts of the stage that it has not introduced. */
   hidden: Array<string>,
   /** Whether its client sends a request. Otherwise the stage needs no keys. */
-  hasRequests: boolean,
+  hasRequests: Array<boolean>,
   /** The name of each of its runs in links. */
   runs: Array<string>,
   /** The label of the switch between two runs; empty without a second one. */

@@ -50,6 +50,7 @@ export class ArticleView {
       'following',
       turn < 0 ? place >= 0 : Boolean(state.saved?.isUnchanged),
     );
+    document.body.classList.toggle('unsolved', turn >= 0 && !state.verdict?.isSolved);
     document.body.classList.toggle('building', isBuilding(state));
     document.body.classList.toggle('crowded', (state.view?.nodes.length ?? 0) > FEW_NODES);
     document.body.classList.toggle('asking', asks);
@@ -74,7 +75,9 @@ export class ArticleView {
     // On a phone, the goal lies below the text that explains it.
     const progress = `${state.verdict?.isSolved} ${state.detour?.text}`;
     if (turn >= 0 && progress !== this.progress && (state.verdict?.isSolved || state.detour))
-      this.root.querySelector('.goal')?.scrollIntoView({ block: 'nearest' });
+      this.root
+        .querySelector('.goal .row, [data-testid=detour]')
+        ?.scrollIntoView({ block: 'nearest' });
     this.progress = progress;
   }
 

@@ -65,9 +65,9 @@ export class Exhibit {
     const { session } = this;
     /** @type {(command: string, button: unknown) => unknown} */
     const ifAllowed = (command, button) => (state.commands.includes(command) ? button : nothing);
+    const [shard, isTurn] = [shards[0], state.commentary?.lesson?.isTurn];
     // The search would solve a task for its reader.
-    const canAsk =
-      shards.length === 1 && !state.article?.homework && !state.commentary?.lesson?.isTurn;
+    const canAsk = shards.length === 1 && !state.article?.homework && !isTurn;
     /** @type {Command[]} */
     const repairs = nodes
       .filter((it) => it.noClients)
@@ -76,6 +76,7 @@ export class Exhibit {
     return html`<span class="by-hand">
       ${ifAllowed('write', html`<button type="button" @click=${() => session.submitAndAnswer({ type: 'write', key, value })}>Write ${value}</button>`)}
       ${ifAllowed('read', html`<button type="button" @click=${() => session.submitAndAnswer({ type: 'read', key })}>Read key ${key}</button>`)}
+      ${isTurn && shards.length === 1 && shard && key > shard.first ? ifAllowed('split', html`<button type="button" @click=${() => session.submitAndAnswer({ type: 'split', shard: shard.id, key })}>Split at key ${key}</button>`) : nothing}
       ${repairs.length > 0 && state.commands.includes('reconnect') ? html`<button type="button" title="Let the client reach all nodes again" @click=${reconnect}>Reconnect</button>` : nothing}
       ${canAsk ? html`<button type="button" aria-haspopup="dialog" aria-label="Ask the cluster" title="Who can win? Can this entry be lost?" @click=${() => this.ask.open()}>Ask<span class="roomy"> the cluster</span></button>` : nothing}
       ${isClassroom(state) ? html`<button type="button" aria-haspopup="dialog" @click=${() => this.given.open()}>Set the logs</button>` : nothing}

@@ -201,10 +201,11 @@ function toNextUnit(state) {
  * @returns {Action}
  */
 function inTurn(state) {
-  const { article, commentary, playing, verdict } = state;
-  if (playing || !verdict?.isSolved) return letTimePass(playing);
+  const { article, commentary, playing, verdict, saved } = state;
+  if (playing || !(verdict?.isSolved || saved?.isUnchanged)) return letTimePass(playing);
   const isLast = commentary?.lesson?.run === article?.sections.at(-1)?.run;
-  return isLast ? toNextUnit(state) : { label: 'Next', about: '', busy: false, goesOn: true };
+  const next = isLast ? toNextUnit(state) : { label: 'Next', about: '', busy: false, goesOn: true };
+  return verdict?.isSolved || article?.homework ? next : { ...next, label: 'Skip this exercise' };
 }
 
 /**

@@ -460,7 +460,12 @@ function isLesson(state) {
  * @param {State} state
  */
 function hiddenOf({ article, commentary, isDetailed }) {
-  return (commentary?.lesson?.isFollowed && !isDetailed && article?.hidden) || [];
+  return (
+    ((commentary?.lesson?.isFollowed || commentary?.lesson?.isTurn) &&
+      !isDetailed &&
+      article?.hidden) ||
+    []
+  );
 }
 
 /**
@@ -469,7 +474,7 @@ function hiddenOf({ article, commentary, isDetailed }) {
  */
 function isBare(state) {
   const { client, lesson } = state.commentary ?? {};
-  const willAsk = lesson?.isFollowed && state.article?.hasRequests;
+  const willAsk = (lesson?.isFollowed || lesson?.isTurn) && state.article?.hasRequests[lesson.run];
   return Boolean(focusOf(state)?.paper) && client?.requests.length === 0 && !willAsk;
 }
 

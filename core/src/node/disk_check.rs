@@ -15,6 +15,7 @@ use crate::id::{NodeId, ReplicaId, ShardId};
 use crate::key::Descriptor;
 use crate::message::Message;
 use crate::network::Envelope;
+use crate::order::Order as _;
 use crate::raft::rows;
 use crate::raft::types::{NodeBatch, Part, ReplicaRows, Row};
 use crate::traffic::Endpoint;
@@ -54,7 +55,7 @@ impl Node {
             nodes.extend(
                 self.stored_shards().flat_map(|shard| shard.members).map(|member| member.node),
             );
-            nodes.sort_unstable();
+            nodes.order();
             nodes.dedup();
         }
     }

@@ -10,6 +10,7 @@ use super::Layout;
 use super::health::{Allowed, Rights};
 use super::view::{ClusterView, ShardView};
 use crate::id::{NodeId, ShardId};
+use crate::order::Order as _;
 
 /// Two nodes are balanced if their loads differ by at most `TOLERANCE` plus a fifth (`1 / TOLERANCE_PART`) of
 /// the greater load. The load of a few clients varies that much from one second to the next.
@@ -148,7 +149,7 @@ fn shift_leader(
     shards: &[ShardPlacement],
 ) -> Option<Move> {
     let (mut sums, counts) = (measure.sums(nodes, shards), counts(nodes, shards));
-    sums.sort_unstable();
+    sums.order();
     let number =
         |of: &[(u32, NodeId)], node| of.iter().find(|(_, n)| *n == node).map_or(0, |n| n.0);
     let (held, loads) = (|node| number(&counts, node), Measure::Load.sums(nodes, shards));

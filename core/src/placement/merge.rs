@@ -55,6 +55,7 @@ use crate::event::{EventKind, MergeFailure, MergeStep, PlacementStep};
 use crate::id::{NodeId, ShardId};
 use crate::key::{Descriptor, Member};
 use crate::message::{OrderReply, PlacementOrder};
+use crate::order::Order as _;
 use crate::raft::entry::Merge;
 use crate::runtime::Time;
 
@@ -247,7 +248,7 @@ impl Placement {
             let followers = report.descriptor.members.iter().filter(|m| m.node != leader);
             let mut failed: Vec<NodeId> = followers.filter(lags).map(|m| m.node).collect();
             if !failed.is_empty() {
-                failed.sort_unstable();
+                failed.order();
                 return Err(MergeFailure::NotReady(failed));
             }
             self.confirm_all(&report.descriptor, false).await.map_err(MergeFailure::NotReady)?;
@@ -271,7 +272,7 @@ impl Placement {
         let mut failed: Vec<_> = members.iter().zip(replies.await).collect();
         failed.retain(|(_, reply)| !matches!(reply, Some(OrderReply::Confirmed(true))));
         let mut nodes: Vec<_> = failed.iter().map(|(member, _)| member.node).collect();
-        nodes.sort_unstable();
+        nodes.order();
         if nodes.is_empty() { Ok(()) } else { Err(nodes) }
     }
 

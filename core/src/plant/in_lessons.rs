@@ -15,6 +15,7 @@ use super::log_store::LogStore;
 use super::message::C;
 use super::state::has_quorum;
 use super::types::{Entry, EntryPayload, Vote};
+use crate::order::inserted;
 use crate::probe::{ProofKind, ReplyProof};
 
 /// How far back a leader looks for the first attempt of a write.
@@ -33,7 +34,7 @@ impl LogStore {
     pub(super) fn skip_joint(mut entry: Entry) -> Entry {
         if let EntryPayload::Membership(joint) = &mut entry.payload {
             let newer = joint.get_joint_config().last().cloned().into_iter().collect();
-            *joint = membership(newer, joint.nodes().map(|(id, at)| (*id, *at)).collect());
+            *joint = membership(newer, inserted(joint.nodes().map(|(id, at)| (*id, *at))));
         }
         entry
     }

@@ -23,6 +23,7 @@ use super::types::{
 };
 use crate::id::{NodeId, ReplicaAddress, ReplicaId, ShardId};
 use crate::key::{Descriptor, Epoch, Key, KeyRange, Member};
+use crate::order::inserted;
 
 /// Term of the initial log id and vote of a shard that starts with data.
 #[doc(hidden)]
@@ -104,7 +105,7 @@ pub fn put_first_shard(batch: &mut NodeBatch, node: NodeId, shard: &Descriptor, 
 
 fn membership_of(shard: &Descriptor) -> Membership {
     let voters = shard.members.iter().map(|m| m.replica).collect();
-    let nodes = shard.members.iter().map(|m| (m.replica, ReplicaNode { node: m.node })).collect();
+    let nodes = inserted(shard.members.iter().map(|m| (m.replica, ReplicaNode { node: m.node })));
     membership(vec![voters], nodes)
 }
 
@@ -205,7 +206,7 @@ pub(crate) fn child_membership(parent: &Membership, split: &Split) -> Membership
     let replaced = |old| new_id(parent.get_node(old)?);
     let configs = parent.get_joint_config().iter();
     let configs = configs.map(|voters| voters.iter().filter_map(replaced).collect()).collect();
-    membership(configs, parent.nodes().filter_map(|(_, at)| Some((new_id(at)?, *at))).collect())
+    membership(configs, inserted(parent.nodes().filter_map(|(_, at)| Some((new_id(at)?, *at)))))
 }
 
 /// Makes a membership. Panics if a voter is not among the `nodes`.

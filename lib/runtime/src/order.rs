@@ -6,6 +6,14 @@ use std::cmp::Ordering;
 pub trait Order<T> {
     /// Like `sort_by_key`: items with equal keys keep their order.
     fn order_by_key<K: Ord>(&mut self, key: impl Fn(&T) -> K);
+
+    /// Like `sort`.
+    fn order(&mut self)
+    where
+        T: Ord + Copy,
+    {
+        self.order_by_key(|it| *it);
+    }
 }
 
 impl<T> Order<T> for [T] {
@@ -15,6 +23,13 @@ impl<T> Order<T> for [T] {
             self.swap(one, other);
         }
     }
+}
+
+/// Builds a B-tree by insertions, because `collect` would bring a sort of its own.
+pub fn inserted<T, Tree: Default + Extend<T>>(items: impl Iterator<Item = T>) -> Tree {
+    let mut tree = Tree::default();
+    tree.extend(items);
+    tree
 }
 
 #[inline(never)]

@@ -13,6 +13,7 @@ use crate::options::Options;
 use shardscope_core::event::{Event, EventKind};
 use shardscope_core::id::ShardId;
 use shardscope_core::key::Key;
+use shardscope_core::order::Order as _;
 use shardscope_core::placement::hot::{AutoSplit, HOT_OPERATIONS_PER_SECOND};
 use shardscope_core::probe::{Fact, ShardFact};
 use shardscope_core::runtime::Time;
@@ -51,7 +52,7 @@ impl HotShardsSplit {
     fn is_hot(&self, shard: &ShardFact, elapsed: Duration) -> bool {
         let mut keys: Vec<Key> =
             self.keys.iter().copied().filter(|key| shard.range.contains(*key)).collect();
-        keys.sort_unstable();
+        keys.order();
         let limit =
             u128::from(u64::from(HOT_OPERATIONS_PER_SECOND) * FAR_ABOVE) * elapsed.as_millis();
         let Some(middle) = keys.get(keys.len() / 2).filter(|_| keys.len() as u128 * 1_000 > limit)

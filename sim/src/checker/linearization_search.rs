@@ -20,6 +20,7 @@ use std::collections::BTreeSet;
 use shardscope_core::operation::{Answer, Operation, WriteAnswer};
 
 use super::display_value;
+use shardscope_core::order::inserted;
 
 /// Maximum number of pending operations on a key, including those of unknown outcome. The search tries their
 /// orders, so many more would take too long.
@@ -238,7 +239,7 @@ impl LinearizationSearch {
 
     /// Describes the possible values of the key, for violation messages.
     fn describe_values(&self) -> String {
-        let values: BTreeSet<Option<u64>> = self.configurations.iter().map(|c| c.value).collect();
+        let values: BTreeSet<Option<u64>> = inserted(self.configurations.iter().map(|c| c.value));
         let values: Vec<String> = values.into_iter().map(display_value).collect();
         format!("{} (pending operations: {})", values.join(" or "), self.pending.len())
     }

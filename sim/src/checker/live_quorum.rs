@@ -19,6 +19,7 @@ use super::{Property, PropertyInfo, Topic};
 use crate::options::Options;
 use shardscope_core::event::{Event, EventKind};
 use shardscope_core::id::{NodeId, ReplicaId, ShardId};
+use shardscope_core::order::inserted;
 use shardscope_core::probe::{Config, EntryFact, Fact, RowFact, created_replicas};
 use shardscope_core::runtime::Time;
 
@@ -78,7 +79,7 @@ impl LiveQuorum {
         }
         let voters = config.voters.iter().flatten().filter_map(|voter| config.node_of(*voter));
         let cannot = voters.filter(|node| !can_apply(*node)).map(|node| node.to_string());
-        let cannot: BTreeSet<String> = cannot.collect();
+        let cannot: BTreeSet<String> = inserted(cannot);
         let cannot = cannot.into_iter().collect::<Vec<_>>().join(" ");
         Err(format!(
             "{shard} is split while {cannot} cannot apply the split: it has no quorum then"

@@ -17,6 +17,7 @@ use crate::options::Options;
 use shardscope_core::event::{Event, EventKind, Role};
 use shardscope_core::id::{ClientId, NodeId, ShardId};
 use shardscope_core::operation::ReadFrom;
+use shardscope_core::order::inserted;
 use shardscope_core::probe::{Fact, ShardFact};
 use shardscope_core::runtime::Time;
 use shardscope_core::traffic::{Endpoint, MessageKind};
@@ -124,7 +125,7 @@ impl Property for NearestReplicaRead {
                 let voters = shard.members.iter().filter(|member| member.voter);
                 voters.map(|member| member.node).collect()
             };
-            self.voters = state.shards.iter().map(|shard| (shard.shard, voters(shard))).collect();
+            self.voters = inserted(state.shards.iter().map(|shard| (shard.shard, voters(shard))));
         }
         Ok(())
     }

@@ -97,6 +97,10 @@ impl Futures<'_> {
                 entry: Some((index, term)),
             }));
         }
+        let tried = match plans.len() {
+            1 => "the only run".into(),
+            runs => format!("all {runs} runs"),
+        };
         let text = match (self.search(&plans), plans.last()) {
             (Some((winner, script)), _) => {
                 let text = format!("{name} can be lost: {winner} wins without it.");
@@ -106,13 +110,12 @@ impl Futures<'_> {
                 format!("{name} is on the disk of every voter, so every leader has it.")
             }
             (None, Some(last)) => format!(
-                "{name} was lost in none of {} runs, with {}: {} did not win.",
-                plans.len(),
+                "{name} has survived {tried}, with {}: {} did not win.",
                 if last.cleaner.is_some() { "up to two elections" } else { "one election" },
                 names(&others.iter().map(|it| it.node).collect::<Vec<_>>()),
             ),
         };
-        Finding::new(false, text.replace("in none of 1 runs", "in no run"))
+        Finding::new(false, text)
     }
 
     /// The winner and the script of a plan that succeeds.

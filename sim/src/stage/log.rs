@@ -73,7 +73,7 @@ impl Source<'_> {
     pub(super) fn log(&self, shard: ShardId, is_whole: bool) -> (LogRows, Option<Entry>) {
         let rows = if is_whole { WHOLE_MAX } else { ROWS_MAX };
         let mut ends: Vec<u64> = self.replicas(shard).map(|it| it.last_log).collect();
-        ends.sort_unstable_by(|a, b| b.cmp(a));
+        ends.order_by_key(|it| std::cmp::Reverse(*it));
         let notable = self.notable_entries(shard);
         let is_of_replicas = matches!(self.subject, Subject::Voters(_) | Subject::Votes(..));
         let entry =

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use super::{Period, SentMessage};
 use crate::event::EventKind;
 use crate::traffic::{Endpoint, MessageKind};
+use shardscope_runtime::order::Order as _;
 
 /// Maximum number of arrows in a diagram, and of notes, to keep it readable.
 const LINES_MAX: usize = 200;
@@ -74,7 +75,7 @@ fn write(mut lines: Vec<&Line>, lines_max: usize, warning: Option<&str>) -> Stri
     let left_out = [(false, "messages"), (true, "events")]
         .map(|(is_note, noun)| (leave_out(&mut lines, is_note, lines_max), noun));
     let mut ends: Vec<Endpoint> = lines.iter().flat_map(|line| line.ends).collect();
-    ends.sort_unstable();
+    ends.order();
     ends.dedup();
     let mut text = String::from("sequenceDiagram\n");
     let mut write = |line: &str| {

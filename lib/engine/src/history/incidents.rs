@@ -19,6 +19,7 @@ use crate::traffic::{LinkFaults, Traffic};
 use crate::view::{
     DiskFault, Fault, HANDOVER_MAX_NS, IncidentView, Interruption, OUTAGE_MIN_NS, Outage,
 };
+use shardscope_runtime::order::Order as _;
 
 /// Beyond this many incidents, a new one replaces the oldest that has ended. Active ones are always kept, and the
 /// report says how many were dropped.
@@ -387,7 +388,7 @@ impl Incident {
         let worst = Interruption::worst(caused.iter().copied(), 0).filter(|_| is_over);
         let states = caused.iter().filter_map(|outage| outage.explanation);
         let mut elected: Vec<u16> = states.clone().filter_map(|state| state.leader_after).collect();
-        elected.sort_unstable();
+        elected.order();
         elected.dedup();
         IncidentView {
             text: self.what.clone(),

@@ -11,6 +11,7 @@ use crate::view::{
     Availability, CaptionView, Fault, IncidentView, Interruption, NodeStatus, OUTAGE_MIN_NS,
     Obstacle, Outage, ShardView, Statement, View,
 };
+use shardscope_runtime::order::Order as _;
 
 /// If a phase makes no progress for this long, an earlier fault takes priority over its last step.
 const STEP_MAX_NS: u64 = 500_000_000;
@@ -331,7 +332,7 @@ fn is_same_reason(one: &Obstacle, other: &Obstacle) -> bool {
 
 /// Sorts the ranges, and merges adjacent and overlapping ones.
 pub(crate) fn joined(mut ranges: Vec<(u64, u64)>) -> Vec<(u64, u64)> {
-    ranges.sort_unstable();
+    ranges.order();
     ranges.dedup_by(|next, before| {
         let touches = next.0 <= before.1 + 1;
         before.1 = if touches { before.1.max(next.1) } else { before.1 };

@@ -12,6 +12,7 @@ use super::{Property, PropertyInfo, Topic};
 use crate::event::{Event, EventKind, Origin};
 use crate::id::{ReplicaId, ShardId};
 use crate::key::Descriptor;
+use crate::order::Order as _;
 
 /// The checker for `S17`.
 #[derive(Default)]
@@ -33,7 +34,7 @@ impl Membership {
     fn new(index: u64, descriptor: &Descriptor) -> Self {
         let voters = descriptor.members.iter().filter(|m| m.voter).map(|m| m.replica);
         let mut voters: Vec<ReplicaId> = voters.collect();
-        voters.sort_unstable();
+        voters.order();
         Self { index, conf_ver: descriptor.epoch.conf_ver, joint: descriptor.joint, voters }
     }
 
@@ -78,7 +79,7 @@ impl Property for OneMembershipChange {
                 let first = Membership { index, conf_ver, joint, voters: Vec::new() };
                 let first = self.newest.entry(*shard).or_insert(first);
                 first.voters.push(*replica);
-                first.voters.sort_unstable();
+                first.voters.order();
             }
             EventKind::SplitApplied { child, .. } => {
                 self.newest.entry(child.shard).or_insert_with(|| Membership::new(0, child));

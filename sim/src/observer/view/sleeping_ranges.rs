@@ -3,6 +3,7 @@
 use super::ClusterSnapshot;
 use crate::view::SleepingRangeView;
 use shardscope_core::id::{ReplicaAddress, ShardId};
+use shardscope_core::order::Order as _;
 
 /// With more shards than this, sleeping ones are summarized.
 const SEPARATE_MAX: usize = 100;
@@ -14,7 +15,7 @@ pub(super) fn summarize(snapshot: &mut ClusterSnapshot) -> Vec<SleepingRangeView
     }
     let awake = snapshot.replicas.iter().filter(|r| !r.is_asleep).map(|r| r.address.shard);
     let mut awake: Vec<u64> = awake.map(|shard| shard.0).collect();
-    awake.sort_unstable();
+    awake.order();
     let is_awake = |shard: ShardId| awake.binary_search(&shard.0).is_ok();
     for replica in snapshot.replicas.iter().filter(|r| !is_awake(r.address.shard)) {
         let ReplicaAddress { node, .. } = replica.address;

@@ -1,0 +1,190 @@
+// Exercises in the page: puzzles, layouts, and the search.
+
+import { expectAccessible } from './axe.js';
+import { button, columnOf, digest, drag, expect, open, sharedLink, test } from './scope.js';
+
+/** @import { Page } from '@playwright/test' */
+
+const verdictOf = (/** @type {Page} */ page) => page.getByTestId('verdict');
+
+/** @param {Page} page */
+async function stepUntilAnswered(page) {
+  await expect(async () => {
+    const waits = (await page.locator('.exchange', { hasText: 'waiting' }).count()) > 0;
+    if (waits) await page.locator('#next').press('Enter');
+    await button(page, 'Play').waitFor();
+    expect(waits).toBe(false);
+  }).toPass();
+}
+
+/**
+ * Presses controls with the keyboard, and waits for the result of each.
+ * @param {Page} page
+ * @param {string[]} moves the name of each control, after what must be selected for it
+ */
+async function play(page, moves) {
+  for (const move of moves) {
+    if (move === ANSWER) {
+      await stepUntilAnswered(page);
+      continue;
+    }
+    const [name = '', pick] = move.split(' of ');
+    const before = await verdictOf(page).textContent();
+    const picked = page.locator(`[data-pick="${pick}"]`);
+    if (pick && (await picked.getAttribute('aria-pressed')) !== 'true') await picked.press('Enter');
+    await button(page, name).or(page.getByRole('switch', { name })).press('Enter');
+    await expect(verdictOf(page)).not.toHaveText(before ?? '');
+    await button(page, 'Play').waitFor();
+  }
+}
+
+/** No move: the reader waits for the client. */
+const ANSWER = '';
+const WALL = 'Build a wall between n1 and n2';
+const [WRITE, READ] = ['Write 20', 'Read key 3'];
+const SOLUTIONS = {
+  'lose-a-write': [WALL, WRITE, 'Time out n2', READ],
+  'forgetful-voter': [WRITE, 'Crash n2', 'Cross the wall of node:2', 'Restart n2', READ],
+  'figure-8': [
+    'Write 10',
+    'Crash n1',
+    'Remove the wall between n3 and n4',
+    'Restart n5',
+    'Time out n5',
+    'Time out n5',
+    READ,
+  ],
+  'power-cut': [
+    'Hold disk of node:2',
+    WRITE,
+    'Crash n1',
+    'Crash n2',
+    'Release disk of node:2',
+    'Restart n2',
+    'Restart n3',
+    'Time out n3',
+    READ,
+  ],
+  'stale-read': [WALL, 'Time out n2', WRITE, ANSWER, 'Crash n2', READ],
+  'two-majorities': ['Time out n3', WRITE, 'Time out n1', 'Crash n3', READ],
+  'write-in-a-split': [
+    'Hold apply of replica:1',
+    'Split at key 3',
+    WRITE,
+    'Release apply of replica:1',
+    READ,
+  ],
+};
+
+for (const [name, moves] of Object.entries(SOLUTIONS)) {
+  const isFirst = name === 'lose-a-write';
+  test(`${name} is solved on a phone, and stopped with the rule on`, {
+    tag: isFirst ? [] : '@nightly',
+  }, async ({ page }) => {
+    await page.setViewportSize({ width: 375, height: 667 });
+    await open(page, `?speed=10#scenario=${name}`);
+    await play(page, [...moves, ANSWER]);
+    const count = moves.filter((it) => it !== ANSWER).length;
+    await expect(verdictOf(page)).toHaveText(
+      `Solved in ${count} moves. The fewest that we know: ${count}.`,
+    );
+    await expect(verdictOf(page)).toBeInViewport();
+    const solved = await digest(page);
+    await button(page, 'Repeat my moves with the rule on').click();
+    await expect(page.getByTestId('detour')).toContainText('Raft stops you at move');
+    await expect(page.getByTestId('safety')).toContainText('Safety holds');
+    if (isFirst) await expectAccessible(page);
+    await button(page, 'Back to my run').click();
+    await expect(verdictOf(page)).toContainText('Solved');
+    expect(await digest(page)).toBe(solved);
+  });
+}
+
+test('an exercise offers only its tools, and refuses others', async ({ page }) => {
+  await open(page, '?speed=10#scenario=write-in-a-split');
+  await expect(button(page, 'Time out n2')).toHaveCount(0);
+  await button(page, 'Crash n1').click();
+  await expect(page.locator('#problem')).toContainText('“Crash n1” is not allowed');
+  await page.getByRole('button', { name: /^Skip this exercise/ }).click();
+  await expect(page.locator('#article h2')).not.toContainText('Break it');
+  await button(page, 'Crash n1').click();
+  await expect(columnOf(page, 1)).toHaveText('n1 down');
+});
+
+test('an unmet goal shows why, and a solution is judged again from its link', {
+  tag: '@nightly',
+}, async ({ page }) => {
+  const checks = page.getByTestId('checks').getByRole('listitem');
+  await open(page, '?speed=100#scenario=challenge-throughput');
+  await expect(checks).toHaveText([
+    /✗.*The throughput is 3/,
+    /✗.*If n4 crashes, keys 101–200 stay/,
+  ]);
+  await expectAccessible(page);
+  await button(page, 'Show me').click();
+  await expect(columnOf(page, 4)).toHaveText('n4 down');
+  await expect(page.locator('.range').nth(1)).toContainText('unavailable');
+  await button(page, 'Crash n1').click();
+  await expect(page.locator('#problem')).toContainText('This is a copy');
+  await button(page, 'Back to my run').click();
+  await expect(columnOf(page, 4)).toHaveText('n4');
+
+  await page.getByRole('slider', { name: 'Split at' }).fill('85');
+  await button(page, 'Split here').click();
+  await expect(page.locator('#headline')).toContainText('shard_c has 85–100');
+  await button(page, 'Add a replica of shard_b on n3').click();
+  await button(page, 'Add voter here').click();
+  await expect(verdictOf(page)).toContainText('2 moves');
+  await button(page, 'Play').waitFor();
+  await drag(page, 'shard_c on n1', 2, { isCrown: true });
+  await expect(verdictOf(page)).toContainText('Solved in 3 moves');
+  const results = await checks.allTextContents();
+  const { search, hash } = new URL(await sharedLink(page));
+  await open(page, search + hash);
+  await expect(checks).toHaveText(results);
+});
+
+test('an outage leads back to its moment', async ({ page }) => {
+  await open(page, '?speed=100#scenario=challenge-upgrade');
+  await button(page, 'Crash n1').click();
+  await expect(page.getByTestId('checks')).toContainText('Keys 1–100 could not be written');
+  await button(page, 'Play').waitFor();
+  await button(page, 'Restart n1').click();
+  await expect(page.getByTestId('checks')).toContainText('n2 has not been down');
+  await button(page, 'Show me').click();
+  await expect(columnOf(page, 1)).toHaveText('n1 down');
+  await button(page, 'Undo').click();
+  await expect(page.getByTestId('checks')).toContainText('No key has had a write outage');
+});
+
+test('the cluster says who can win, and plays how an entry is lost', async ({ page }) => {
+  await open(page, '?speed=10#scenario=classroom');
+  for (const name of [
+    'Build a wall between n4 and n5',
+    'Write 10',
+    'Build a wall between n2 and n3',
+    'Write 20',
+  ]) {
+    const before = await digest(page);
+    await button(page, name).click();
+    await expect.poll(() => digest(page)).not.toBe(before);
+    await button(page, 'Play').waitFor();
+  }
+  const before = await digest(page);
+  await button(page, 'Ask the cluster').click();
+  await expect(page.getByTestId('winners').getByRole('listitem')).toHaveText([
+    /Yes/,
+    /Yes/,
+    /Yes/,
+    /Yes/,
+    /No. n5 won in none of 7 runs/,
+  ]);
+  await button(page, 'n1, entry 2 of term 1').click();
+  await expect(page.getByTestId('loss')).toContainText('No.');
+  await button(page, 'n1, entry 3 of term 1').click();
+  await expect(page.getByTestId('loss')).toContainText('n3 wins without it');
+  await expectAccessible(page);
+  expect(await digest(page)).toBe(before);
+  await page.getByTestId('loss').getByRole('button').click();
+  await expect(page.locator('#headline')).toContainText('n3 has a majority');
+});
