@@ -95,6 +95,8 @@ pub struct ArticleTask {
     pub text: String,
     /// Those of each answer.
     pub answers: Vec<String>,
+    /// With given logs, the terms in each at this stop. A small stage shows only their ends.
+    pub logs: Vec<Vec<u64>>,
     /// Whether the reader ticks all right answers.
     pub takes_several: bool,
 }
@@ -322,9 +324,15 @@ impl<'a> Played<'a> {
         let fill = |text: &str| self.known(section.stop).fill(text);
         let own = section.stop.filter(|_| section.is_stop);
         let is_homework = self.scenario.lesson.is_homework;
+        let logs = self.known(section.stop).at(None).unwrap_or_default().logs;
         let task = |it: &Question| ArticleTask {
             text: fill(it.text.trim()),
             answers: it.answers.iter().map(|it| fill(&it.text)).collect(),
+            logs: logs
+                .iter()
+                .filter(|_| !self.options.given.is_empty())
+                .map(|it| it.terms.clone())
+                .collect(),
             takes_several: it.takes_several,
         };
         let goal = |it: &Goal| ArticleGoal {

@@ -25,11 +25,12 @@ fn verdict(run: &Simulation) -> Verdict {
 }
 
 /// Judges the events of a replay, with other code than the goal.
-fn harm(recording: &Recording) -> Option<Harm> {
+fn is_harmed(recording: &Recording) -> bool {
     let mut replay = Run::from_recording(recording).expect("valid");
     replay.simulation().log().trace().keep_after(0);
     replay.advance(recording.end_target(), Default::default(), || true).expect("it replays");
-    harm_in(&replay.simulation().log().trace().since(0, usize::MAX))
+    let harm = harm_in(&replay.simulation().log().trace().since(0, usize::MAX));
+    matches!(harm, Some(Harm::OldValue | Harm::NoValue))
 }
 
 #[test]
@@ -39,13 +40,13 @@ fn each_solution_harms_the_client_and_fails_with_the_rule_on() {
         let name = format!("{}, seed {seed}", puzzle.name());
         let solved = puzzle.after_solution(seed).expect(&name).expect("it has a solution");
         assert_eq!(verdict(&solved).failure(), None, "{name}");
-        assert_eq!(harm(&solved.recording()), Some(Harm::OldValue), "{name}");
+        assert!(is_harmed(&solved.recording()), "{name}");
 
         let with_rule = solved.with_rule().expect("it is the reader's turn");
         let recording = Recording::from_text(&with_rule.recording).expect("valid");
         let replay = Run::replay(&recording).expect("it replays");
         assert_eq!(verdict(replay.simulation()).checks[0].holds, Some(false), "{name}");
-        assert_ne!(harm(&recording), Some(Harm::OldValue), "{name}");
+        assert!(!is_harmed(&recording), "{name}");
         assert_eq!(replay.simulation().violations(), [], "{name}");
         assert!(with_rule.text.starts_with("Raft stops you at move"), "{name}: {}", with_rule.text);
     }
@@ -87,8 +88,6 @@ fn random_move(nodes: u64, value: usize, below: &mut dyn FnMut(u64) -> u64) -> S
         format!("hold_disk n{node}"),
         format!("release_disk n{node}"),
         format!("cut_off n{node} from=clients"),
-        format!("hold_apply n{node} shard_a"),
-        format!("release_apply n{node} shard_a"),
         "split shard_a 3".into(),
     ];
     moves[below(moves.len() as u64) as usize].clone()

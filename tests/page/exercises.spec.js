@@ -57,6 +57,7 @@ const SOLUTIONS = {
   'power-cut': [
     'Hold disk of node:2',
     WRITE,
+    ANSWER,
     'Crash n1',
     'Crash n2',
     'Release disk of node:2',
@@ -67,13 +68,7 @@ const SOLUTIONS = {
   ],
   'stale-read': [WALL, 'Time out n2', WRITE, ANSWER, 'Crash n2', READ],
   'two-majorities': ['Time out n3', WRITE, 'Time out n1', 'Crash n3', READ],
-  'write-in-a-split': [
-    'Hold apply of replica:1',
-    'Split at key 3',
-    WRITE,
-    'Release apply of replica:1',
-    READ,
-  ],
+  'missed-split': ['Write 10', 'Split at key 3', READ],
 };
 
 for (const [name, moves] of Object.entries(SOLUTIONS)) {
@@ -101,7 +96,7 @@ for (const [name, moves] of Object.entries(SOLUTIONS)) {
 }
 
 test('an exercise offers only its tools, and refuses others', async ({ page }) => {
-  await open(page, '?speed=10#scenario=write-in-a-split');
+  await open(page, '?speed=10#scenario=missed-split');
   await expect(button(page, 'Time out n2')).toHaveCount(0);
   await button(page, 'Crash n1').click();
   await expect(page.locator('#problem')).toContainText('“Crash n1” is not allowed');

@@ -17,7 +17,7 @@ const MORE_LESSONS = [
   'data-centres',
 ];
 const CHALLENGES = ['throughput', 'latency', 'upgrade', 'sites'].map((it) => `challenge-${it}`);
-const PUZZLES = ['lose-a-write', 'figure-8', 'write-in-a-split'];
+const PUZZLES = ['lose-a-write', 'figure-8', 'missed-split'];
 /** The walks begin in these in turn. The four phases have no name. */
 const STARTS = [
   ['classroom'],

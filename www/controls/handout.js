@@ -1,6 +1,7 @@
 // A lesson, or the sentences of any other run, as a page without scripts that has a picture for each stop.
 
 import { html, nothing, render } from '../vendor/lit-html.js';
+import { drawLogs } from '../view/homework.js';
 import { drawProse, textOf } from '../view/prose.js';
 import { pictureOf } from './pictures.js';
 
@@ -104,7 +105,7 @@ async function takePicture(store) {
  */
 function drawSection({ heading, body, question, task, goal }, id, picture, page) {
   const hasHeading = heading.length > 0;
-  return html`<section id=${hasHeading ? id : nothing} class=${picture ? 'stop' : nothing}>${hasHeading ? html`<h3>${drawProse(heading, page)}</h3>` : nothing}${picture ? html`<img alt="The cluster: ${textOf(heading)}" src=${picture}>` : nothing}${drawProse(body, page)}</section>${question ? drawQuestion(question) : nothing}${task ? drawList(task.text, task.answers) : nothing}${goal ? drawList('Your goal', goal.items) : nothing}`;
+  return html`<section id=${hasHeading ? id : nothing} class=${picture ? 'stop' : nothing}>${hasHeading ? html`<h3>${drawProse(heading, page)}</h3>` : nothing}${picture ? html`<img alt="The cluster: ${textOf(heading)}" src=${picture}>` : nothing}${drawProse(body, page)}</section>${question ? drawQuestion(question) : nothing}${task ? [picture ? drawLogs(task.logs) : nothing, drawList(task.text, task.answers)] : nothing}${goal ? drawList('Your goal', goal.items) : nothing}`;
 }
 
 /**

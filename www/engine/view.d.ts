@@ -278,6 +278,7 @@ export type ArticleTask = {
   text: string,
   /** Those of each answer. */
   answers: Array<string>,
+  logs: Array<Array<number>>,
   /** Whether the reader ticks all right answers. */
   takesSeveral: boolean, };
 

@@ -7,7 +7,7 @@ import { buttonById, byId } from '../dom.js';
 import { guard, html, nothing, render } from '../vendor/lit-html.js';
 import { drawDeviation } from './deviations.js';
 import { drawDetour, drawGoal, drawScore } from './goal.js';
-import { drawHandIn, drawName, drawProgress, drawTask } from './homework.js';
+import { drawHandIn, drawLogs, drawName, drawProgress, drawTask } from './homework.js';
 import { askedOf, foldOf, isAsking, isBuilding, placeOf, showsText } from './lesson.js';
 import { drawProse } from './prose.js';
 
@@ -31,7 +31,8 @@ export class ArticleView {
     this.belowHeadline = byId('prediction');
     /** @type {unknown[]} */
     this.seen = [];
-    this.progress = '';
+    /** @type {unknown[]} */
+    this.followed = [];
     const refit = () => {
       this.seen = [];
       steps.store.changed();
@@ -69,16 +70,27 @@ export class ArticleView {
     this.seen = seen;
     this.root.hidden = !isReading;
     render(article && isReading ? this.#draw(state, article, place) : nothing, this.root);
-    const isSame = before[0] === article && before[1] === place;
-    if (!isReading || place < 0) return;
-    if (!isSame || before[3] !== answers) this.#scroll(state, isSame);
-    // On a phone, the goal lies below the text that explains it.
-    const progress = `${state.verdict?.isSolved} ${state.detour?.text}`;
-    if (turn >= 0 && progress !== this.progress && (state.verdict?.isSolved || state.detour))
+    if (isReading && place >= 0) this.#follow(state, before, turn >= 0);
+  }
+
+  /**
+   * Scrolls to what has changed.
+   * @param {State} state
+   * @param {unknown[]} before what was drawn last; empty if only the size has changed
+   * @param {boolean} isTurn
+   */
+  #follow(state, before, isTurn) {
+    const [[article, place, , answers], last] = [this.seen, this.followed];
+    const result = state.detour ?? (isTurn && state.verdict?.isSolved);
+    this.followed = [article, place, result];
+    const isSame = last[0] === article && last[1] === place;
+    if (result && (result !== last[2] || before.length === 0))
       this.root
         .querySelector('.goal .row, [data-testid=detour]')
         ?.scrollIntoView({ block: 'nearest' });
-    this.progress = progress;
+    // The reader of a task scrolls by hand, while the headline below it grows and shrinks.
+    else if (!isSame || !(isTurn || state.article?.homework || before[3] === answers))
+      this.#scroll(state, before[0] === article && before[1] === place);
   }
 
   /**
@@ -132,9 +144,9 @@ export class ArticleView {
    */
   #drawTask(state, article, index) {
     const { steps } = this;
-    const { task, goal } = article.sections[index] ?? {};
+    const { task, goal, stop } = article.sections[index] ?? {};
     const number = tasksOf(article).indexOf(index);
-    if (task) return drawTask(task, number, steps.homework);
+    if (task) return [stop ? drawLogs(task.logs) : nothing, drawTask(task, number, steps.homework)];
     if (!goal || index !== turnOf(state)) return nothing;
     return drawGoal(goal, state, this.exercise, async () => {
       await steps.startAgain();

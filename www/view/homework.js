@@ -2,6 +2,7 @@
 
 import { tasksOf } from '../controls/homework.js';
 import { fieldOf } from '../dom.js';
+import { hue, nodeName } from '../format.js';
 import { html, nothing } from '../vendor/lit-html.js';
 
 /** @import { Homework } from '../controls/homework.js' */
@@ -23,6 +24,16 @@ export function drawName(homework) {
   return html`<form class="ask" @submit=${begin}><p><label for="student">Your name or student number</label></p>
     <input id="student" name="name" required maxlength="100" pattern=".*\\S.*" autocomplete="off" .value=${homework.name}><button type="submit">Begin</button>
     <div class="soft">It chooses your variant, so a change begins another one. This browser keeps your work.</div></form>`;
+}
+
+/** @param {number[][]} logs */
+export function drawLogs(logs) {
+  const longest = Math.max(0, ...logs.map((it) => it.length));
+  if (longest === 0) return nothing;
+  const indexes = Array.from({ length: longest }, (_, i) => html`<th scope="col">${i + 1}</th>`);
+  const drawLog = (/** @type {number[]} */ terms, /** @type {number} */ i) =>
+    html`<tr><th scope="row">${nodeName(i + 1)}</th>${terms.map((it) => html`<td class=${hue(it)}>${it}</td>`)}</tr>`;
+  return html`<table class="logs-given" aria-label="The term of each entry"><tr><td></td>${indexes}</tr>${logs.map(drawLog)}</table>`;
 }
 
 /**

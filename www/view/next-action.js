@@ -205,7 +205,9 @@ function inTurn(state) {
   if (playing || !(verdict?.isSolved || saved?.isUnchanged)) return letTimePass(playing);
   const isLast = commentary?.lesson?.run === article?.sections.at(-1)?.run;
   const next = isLast ? toNextUnit(state) : { label: 'Next', about: '', busy: false, goesOn: true };
-  return verdict?.isSolved || article?.homework ? next : { ...next, label: 'Skip this exercise' };
+  return verdict?.isSolved || article?.homework
+    ? next
+    : { ...next, label: 'Skip this exercise', about: '' };
 }
 
 /**

@@ -45,7 +45,7 @@ pub(crate) struct Facts {
     /// The nodes that believe that they lead the first shard.
     pub(super) leaders: Vec<NodeId>,
     /// The logs of that shard.
-    pub(super) logs: Vec<StoredLog>,
+    pub(crate) logs: Vec<StoredLog>,
     pub(super) shards: u64,
     pub(super) fewest_voters: u64,
 }
