@@ -10,7 +10,7 @@ use crate::error::{Error, ScriptError};
 use crate::exercise::moves_of;
 use crate::lesson::{
     Case, Cue, Facts, Finding, Goal, Known, LessonRun, Prose, Query, Question, Section, Stop,
-    Style, Words,
+    Style, Words, digest_of,
 };
 use crate::narrator::Picture;
 use crate::options::Options;
@@ -58,6 +58,8 @@ pub struct Article {
     pub rule: String,
     /// If it is a homework, what tells the versions of its file apart; otherwise empty.
     pub homework: String,
+    /// What tells the logs of its variants apart.
+    pub variant: String,
     /// Its text.
     pub sections: Vec<ArticleSection>,
     /// The first thing that has not gone as the file says; empty if all did.
@@ -190,6 +192,7 @@ impl Article {
         let mut played: Vec<_> = runs.iter().map(|it| Played::of(it, seed)).collect();
         let sections =
             lesson.sections.iter().map(|it| played[it.run].section(it, decides)).collect();
+        let given = played.iter().flat_map(|it| &it.options.given).map(ToString::to_string);
         let is_rule = lesson.switch.as_ref().is_some_and(|it| it.is_rule);
         Self {
             title: lesson.title.clone(),
@@ -201,6 +204,7 @@ impl Article {
             rule: if is_rule { name_of_change(&played[0].options, &played[1].options) } else { "" }
                 .into(),
             homework: if lesson.is_homework { scenario.digest() } else { String::new() },
+            variant: digest_of(&given.collect::<String>()).to_string(),
             sections,
             mistake: played.into_iter().find_map(|it| it.mistake).unwrap_or_default(),
         }

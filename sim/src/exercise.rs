@@ -18,6 +18,8 @@ use shardscope_engine::cluster::TimedCommand;
 /// Longer attempts would make marking slow.
 const TURN_MAX_NS: u64 = 300_000_000_000;
 const COMMANDS_MAX: usize = 500;
+/// With the rule, the last request may take longer than it did without.
+const ANSWER_NS: u64 = 3_000_000_000;
 /// No opening or solution waits this long for an event.
 const WAIT_MAX: Duration = Duration::from_secs(30);
 
@@ -153,8 +155,9 @@ impl Simulation {
 
     /// A link can name any options.
     fn check_options(&self) -> Result<(), String> {
-        let (own, scenario) = (self.options(), self.scenario());
-        match scenario.map(|it| it.options(own.seed)) {
+        let own = self.options();
+        // Drawing the logs again would take longer than the whole verdict, and marking draws them anyway.
+        match self.scenario().map(|it| it.options_with(own.seed, &|_| own.given.clone())) {
             Some(wanted) if wanted == *own => Ok(()),
             Some(wanted) if Options { plant: None, ..wanted.clone() } == *own => {
                 Err("The rule is on in this run.".into())
@@ -211,7 +214,8 @@ impl Simulation {
     #[doc(hidden)]
     pub fn with_rule(&self) -> Result<WithRule, String> {
         self.goal()?;
-        let attempt = self.attempt();
+        let mut attempt = self.attempt();
+        attempt.last_mut().expect("it ends with a mark").time_ns += ANSWER_NS;
         // What the client and the nodes know just before each command.
         let effects = |plant| {
             let mut run = Self::at_turn(&Options { plant, ..self.options().clone() })?;
@@ -225,11 +229,12 @@ impl Simulation {
         };
         let both = effects(None).and_then(|with| Ok((with, effects(self.options().plant)?.1)));
         let ((run, with), without) = both.map_err(|it: Error| it.to_string())?;
+        let end = run.facts().describe_request();
         let difference = (1..).zip(moves_in(&attempt)).find_map(|(number, at)| {
             let (with, without) = with[at + 1].iter().zip(&without[at + 1]).find(|it| it.0 != it.1)?;
             let label = attempt[at].command.label();
             let without = if without.is_empty() { "The move is possible." } else { without };
-            let text = format!("Raft stops you at move {number}, “{label}”.\nWithout the rule: {without}\nWith it: {with}");
+            let text = format!("Raft stops you at move {number}, “{label}”.\nWithout the rule: {without}\nWith it: {with}\nAfter all moves: {end}");
             Some((attempt[at + 1].time_ns.saturating_sub(1).max(attempt[at].time_ns), text))
         });
         let same = "These moves have the same effect with the rule.";

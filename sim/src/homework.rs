@@ -23,7 +23,12 @@ struct Submission {
     title: String,
     /// The digest of the file that the student had.
     file: String,
+    /// The digest of the logs that the student was given.
+    variant: String,
     name: String,
+    /// When the student has made it, by their own clock.
+    #[serde(default)]
+    time: String,
     /// For each task: nothing, the numbers of the chosen answers such as `13`, or an [attempt](Verdict::attempt).
     work: Vec<String>,
 }
@@ -69,18 +74,23 @@ impl Homework {
     /// Marks the JSON of a submission. Each task gives one point or none.
     #[must_use]
     pub fn mark(&self, source: &str, json: &str) -> Marks {
-        let Ok(Submission { homework: FORMAT, title, file, name, work }) =
+        let Ok(Submission { homework: FORMAT, title, file, variant, name, time, work }) =
             serde_json::from_str(json)
         else {
             return self.broken(source, "This is no submission, or one of a later version.");
         };
         let lesson = &self.0.lesson;
+        let source = if time.is_empty() { source } else { &format!("{source}, {time:.20}") };
         let name: String = name.split_whitespace().collect::<Vec<_>>().join(" ");
         let is_same = file == self.0.digest();
+        let seed = Self::seed_of(&name);
+        let article = Article::with_answers(&self.0, seed);
         let refusal = if name.is_empty() || name.chars().count() > NAME_MAX {
             "It needs a name of at most 100 characters.".into()
         } else if !is_same && title != lesson.title {
             format!("It belongs to another homework: “{title:.80}”.")
+        } else if variant != article.variant {
+            "The student had other logs: the name, the file or ShardScope's version differs.".into()
         } else {
             String::new()
         };
@@ -89,7 +99,7 @@ impl Homework {
             marks.0[0] = format!("{name:.NAME_MAX$}");
             return marks;
         }
-        let (marks, mut notes) = self.mark_tasks(Self::seed_of(&name), &work);
+        let (marks, mut notes) = self.mark_tasks(article, seed, &work);
         if !is_same {
             notes.insert(0, "The student had another version of the file.".into());
         }
@@ -103,9 +113,13 @@ impl Homework {
     }
 
     /// Whether each task is solved, `None` if it was left out, and why. Then what the teacher should know.
-    fn mark_tasks(&self, seed: u64, work: &[String]) -> (Vec<(Option<bool>, String)>, Vec<String>) {
+    fn mark_tasks(
+        &self,
+        article: Article,
+        seed: u64,
+        work: &[String],
+    ) -> (Vec<(Option<bool>, String)>, Vec<String>) {
         let (mut marks, mut notes) = (Vec::new(), Vec::new());
-        let article = Article::with_answers(&self.0, seed);
         for (section, played) in self.0.lesson.sections.iter().zip(article.sections) {
             let given = work.get(marks.len()).map_or("", String::as_str);
             let (is_solved, text) = if section.has_goal {
@@ -185,9 +199,8 @@ fn mark_choice(
         true => (0..answers.len()).all(|at| is_chosen(at) == answers[at].1),
         false => given.len() == 1 && (0..answers.len()).any(|at| is_chosen(at) && answers[at].1),
     };
-    let reasons = (0..answers.len()).filter(|at| is_chosen(*at) || answers[*at].1);
-    let reasons: Vec<&str> =
-        reasons.map(|at| answers[at].2.as_str()).filter(|it| !it.is_empty()).collect();
+    let mut reasons: Vec<&str> = answers.iter().map(|it| it.2.as_str()).collect();
+    reasons.dedup();
     let text = format!(
         "Chosen: {}. Right: {}. {}",
         quote(&is_chosen),

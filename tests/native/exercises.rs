@@ -58,7 +58,7 @@ fn the_replay_with_the_rule_names_the_move_that_raft_stops() {
     assert_eq!(
         solved.expect("it has a solution").with_rule().expect("it is the reader's turn").text,
         "Raft stops you at move 2, “Write 20 to key 3”.\nWithout the rule: The client's write of 20 is done.\n\
-         With it: The client's write of 20 has no answer."
+         With it: The client's write of 20 has no answer.\nAfter all moves: The client has read 20 from key 3."
     );
 }
 

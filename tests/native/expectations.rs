@@ -50,6 +50,14 @@ fn a_claim_can_wait_and_changes_nothing() {
 }
 
 #[test]
+fn neither_a_claim_nor_its_opposite_holds_where_the_search_does_not_work() {
+    for claim in ["n2 can win", "not n2 can win"] {
+        let error = run(&format!("load on\nexpect {claim}")).err().expect(claim);
+        assert!(error.contains("one shard and no load"), "{error}");
+    }
+}
+
+#[test]
 fn a_mistake_in_a_claim_is_refused_before_anything_runs() {
     for (claim, reason) in [("", "needs a claim"), ("n9 can win", "no n9"), ("luck", "no claim")] {
         let error = run(&format!("restart n1\nexpect {claim}")).err().expect(claim);

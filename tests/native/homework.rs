@@ -30,8 +30,9 @@ fn attempt(file: &str, name: &str, moves: &str) -> String {
 }
 
 fn submission(name: &str, work: &[&str]) -> String {
-    let article = Article::of(&Scenario::parse(example()).expect("valid"), 7).expect("an article");
-    json!({ "homework": 1, "title": article.title, "file": article.homework, "name": name, "work": work }).to_string()
+    let article = Article::of(&Scenario::parse(example()).expect("valid"), Homework::seed_of(name))
+        .expect("an article");
+    json!({ "homework": 1, "title": article.title, "file": article.homework, "variant": article.variant, "name": name, "work": work }).to_string()
 }
 
 fn mark(json: &str) -> Vec<String> {
@@ -94,6 +95,7 @@ fn a_broken_submission_gets_a_row_with_its_reason() {
         (&*submission("s1", &[]).replace("\"homework\":1", "\"homework\":2"), "later version"),
         (&*submission(" ", &[]), "needs a name"),
         (&*other, "another homework"),
+        (&*submission("s1", &[]).replace("s1", "s2"), "other logs"),
     ] {
         let row = mark(json);
         assert!(row[1].is_empty() && row[4].contains(reason), "{row:?}");
@@ -123,13 +125,14 @@ fn names_stay_text_in_a_spreadsheet() {
 
 #[test]
 fn students_get_neither_solutions_nor_reasons_nor_right_answers() {
-    let file =
-        example().replace("if n1 can win", "if n1 can win\n  A secret.") + "\n<!-- a secret -->\n";
+    let file = example().replace("if n1 can win", "if n1 can win\n  A secret.")
+        + "\nThe secret\nis a wall.\n\n<!-- a secret -->\n";
     let scenario = Scenario::parse(&file).expect("valid");
     let shared = scenario.options(7).lesson;
     assert!(!shared.contains("secret") && !shared.contains("elect shard_a"), "{shared}");
+    assert!(shared.contains("if n1 can win\n- n2") && !shared.contains("a wall"), "{shared}");
     let article = Article::of(&Scenario::parse(&shared).expect("valid"), 7).expect("an article");
-    assert_eq!(Some(&article), Article::of(&scenario, 7).as_ref());
+    assert_eq!(Some(&article.homework), Article::of(&scenario, 7).map(|it| it.homework).as_ref());
     assert!(article.sections.iter().all(|it| it.question.is_none()));
 }
 

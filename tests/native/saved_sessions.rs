@@ -225,3 +225,12 @@ fn the_script_to_a_moment_repeats_the_run_without_its_scenario() {
     script.run(&mut again, std::time::Duration::from_secs(1)).expect("accepted");
     assert_eq!((again.digest(), again.time().as_nanos()), (digest, 333_333_333));
 }
+
+#[test]
+fn an_earlier_link_into_the_copy_of_a_test_opens_where_that_test_began() {
+    let file = include_str!("../page/stored/file-with-bookmark.txt");
+    let tested =
+        r#""testedAt":{"fired":9,"timeNs":1000,"commands":1,"steps":2,"event":3},"isInTest":true"#;
+    let opened = Session::from_text(&file.replace(r#""testedAt":null,"isInTest":false"#, tested));
+    assert_eq!(opened.expect("it is valid").1.map(|it| it.at.time_ns), Some(1000));
+}

@@ -114,6 +114,7 @@ fn after_random_faults_the_nodes_can_win_that_the_model_names() {
                 "crash #",
                 "restart #",
                 "isolate #",
+                "slow_disk # flush_latency_ns=3ms",
                 "pause #",
                 "elect shard_a #",
                 "write 3 1",
@@ -148,7 +149,13 @@ fn a_no_says_what_was_tried_and_a_yes_has_no_needless_move() {
 }
 
 #[test]
-fn a_crash_loses_an_entry_that_was_confirmed_before_its_flush() {
+fn a_node_with_a_slow_disk_can_win() {
+    let start = "hold_timers\nafter 100 ms slow_disk n2 flush_latency_ns=900ms\nisolate n1";
+    assert_eq!(log_of_winner(start, &ask(&run(start), "n2 can win")).0, 2);
+}
+
+#[test]
+fn a_crash_loses_an_entry_that_is_not_flushed() {
     let start = "option nodes = 3\nafter 100 ms hold_disk n2\nhold_disk n3\nwrite 3 10\nwait 50 ms";
     assert_eq!(ask(&run(start), "entry 2 of n3 can be lost").holds, Some(true));
 }

@@ -95,6 +95,16 @@ for (const [name, moves] of Object.entries(SOLUTIONS)) {
   });
 }
 
+test('a step back before the reader’s turn keeps the moves, and leads back to them', async ({
+  page,
+}) => {
+  await open(page, '?speed=10#scenario=lose-a-write');
+  await play(page, [WALL]);
+  await page.locator('#cursor').press('Home');
+  await button(page, 'Back to your turn').click();
+  await expect(verdictOf(page)).toContainText('1 move so far');
+});
+
 test('an exercise offers only its tools, and refuses others', async ({ page }) => {
   await open(page, '?speed=10#scenario=missed-split');
   await expect(button(page, 'Time out n2')).toHaveCount(0);
@@ -181,5 +191,6 @@ test('the cluster says who can win, and plays how an entry is lost', async ({ pa
   await expectAccessible(page);
   expect(await digest(page)).toBe(before);
   await page.getByTestId('loss').getByRole('button').click();
-  await expect(page.locator('#headline')).toContainText('n3 has a majority');
+  await expect(page.locator('#captions')).toContainText('n3 has a majority');
+  await expect(page.locator('#captions')).toContainText(/replaces its entry 3/);
 });

@@ -79,7 +79,7 @@ test('a teacher hands out a link, and marks what comes back against the file', a
   await expect(page.locator('#marking tbody tr')).toHaveCount(3);
   await expectAccessible(page);
   const csv = await download(page, 'Save as CSV');
-  expect(csv).toMatch(/^"'=Ünal","[12]","[01]","1","","a.txt"\r$/m);
+  expect(csv).toMatch(/^"'=Ünal","[12]","[01]","1","","a.txt, [^"]+ UTC"\r$/m);
   expect(csv).toContain('"Its link is damaged, or cut off.","cut.txt"');
   expect(csv).toContain('"It has no link of a submission.","sheet.md"');
 });

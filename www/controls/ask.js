@@ -60,12 +60,26 @@ export class AskDialog {
     const { holds = null, text = '', script = '' } = this.answers.get(claim) ?? {};
     if (holds === null) return html`<span class="soft">Searching…</span>`;
     if (!holds) return html`<span><b>No.</b> ${text}</span>`;
-    const play = () => {
-      this.dialog.close();
-      this.session.runScript(script, false);
-    };
+    const play = () => this.#play(script, text);
     const moves = script.split('\n').filter((it) => it && !it.startsWith('wait'));
     return html`<span><b>Yes.</b> ${text} <small>${moves.join(' · ')}</small></span><button type="button" aria-label="Play it: ${text}" @click=${play}>Play it</button>`;
+  }
+
+  /**
+   * Plays a run to its end, without the classroom's pauses.
+   * @param {string} script
+   * @param {string} text what it shows
+   */
+  async #play(script, text) {
+    const { session } = this;
+    const { store } = session;
+    const fromNs = store.state.view?.timeNs ?? 0;
+    this.dialog.close();
+    store.receive(await session.query('finishScript', script));
+    const endNs = store.state.headNs;
+    await session.seek(fromNs + 1);
+    await session.playTo(endNs);
+    store.set({ notice: text });
   }
 
   #draw() {

@@ -1,5 +1,6 @@
 // The reader's turn in an exercise: keeps the verdict up to date, limits the tools, and shows why a goal is not met.
 
+import { byId } from '../dom.js';
 import { sentenceOf } from '../format.js';
 import { judge, momentKeyOf } from './judging.js';
 
@@ -30,6 +31,9 @@ export class Exercise {
     this.allCommands = null;
     /** Whether the stage is on its way to a detour. */
     this.isLeaving = false;
+    /** The element that last had the keyboard's focus in an exercise. */
+    /** @type {Element | null} */
+    this.focused = null;
   }
 
   /** @param {State} state */
@@ -43,6 +47,7 @@ export class Exercise {
       store.set({ commands: this.allCommands });
       this.allCommands = null;
     }
+    this.#keepFocus(Boolean(goal));
     const isOwn = () => !this.isLeaving && !store.state.detour;
     const key = goal && isOwn() && !state.isOpening && !state.panic ? momentKeyOf(state) : '';
     if (key === this.judged) return;
@@ -50,6 +55,16 @@ export class Exercise {
     if (!key) return void (state.verdict && store.set({ verdict: null }));
     // The run may have left its turn meanwhile.
     judge(session, [], (verdict) => store.set({ verdict }), isOwn).catch(() => {});
+  }
+
+  /**
+   * A move can remove its own button, and the keyboard must not lose its place.
+   * @param {boolean} isTurn
+   */
+  #keepFocus(isTurn) {
+    const isGone = this.focused?.checkVisibility() === false;
+    if (isGone && document.activeElement === document.body) byId('next').focus();
+    this.focused = isTurn ? document.querySelector(':focus-visible') : null;
   }
 
   /**

@@ -12,7 +12,7 @@ import { scriptHash } from './script-links.js';
 /** @import { Store } from '../state.js' */
 /** @import { Article, State, Verdict } from '../types.d.ts' */
 
-/** The items of local storage: the last name, and after this prefix, a file and a seed, the work of a student. */
+/** The items of local storage: the last name, and after this prefix, a seed and a sheet, the work of a student. */
 const [NAME, WORK] = ['shardscope-student', 'shardscope-homework'];
 
 /**
@@ -21,6 +21,14 @@ const [NAME, WORK] = ['shardscope-student', 'shardscope-homework'];
  */
 export function tasksOf({ sections }) {
   return sections.flatMap(({ task, goal }, i) => (task || goal ? i : []));
+}
+
+/**
+ * The kinds of the tasks. A corrected text has the same ones, and keeps the work.
+ * @param {Article} article
+ */
+function shapeOf(article) {
+  return tasksOf(article).map((i) => article.sections[i]?.task?.answers.length ?? 0);
 }
 
 export class Homework {
@@ -55,25 +63,40 @@ export class Homework {
 
   /** @param {State} state */
   update(state) {
-    const { article, verdict, view, headNs } = state;
+    const { article, verdict } = state;
     if (!article?.homework) return;
     if (this.name && !this.key) {
       this.key = 'loading';
       this.#findSeed();
     }
     if (!this.hasBegun) return;
-    const key = `${WORK}-${article.homework}-${this.seed}`;
+    const key = `${WORK} ${this.seed} ${article.variant} ${shapeOf(article)} ${article.title}`;
     if (key !== this.key) {
       this.key = key;
       this.#change(() => {});
     }
-    const isComplete = verdict?.checks.every((it) => it.holds !== null) && view?.timeNs === headNs;
-    const task = tasksOf(article).indexOf(turnOf(state));
-    if (!verdict?.moves.length || verdict === this.noted || !isComplete || task < 0) return;
+    if (verdict && verdict !== this.noted) this.#note(verdict);
+  }
+
+  /** @param {Verdict} verdict of the moment on screen */
+  #note(verdict) {
+    const { state } = this.store;
+    const task = state.article ? tasksOf(state.article).indexOf(turnOf(state)) : -1;
+    const { moves, attempt, isSolved, checks } = verdict;
     this.noted = verdict;
-    // Further moves do not spoil a solution.
-    if (verdict.isSolved || !this.tasks.solved[task])
-      this.set(task, verdict.attempt, verdict.isSolved);
+    if (moves.length === 0 || task < 0 || state.view?.timeNs !== state.headNs) return;
+    // Further moves do not spoil a solution, but a corrected goal can.
+    const isRefuted = attempt === this.tasks.work[task] && checks.every((it) => it.holds !== null);
+    if (isSolved || isRefuted || !this.tasks.solved[task]) this.set(task, attempt, isSolved);
+  }
+
+  /** Pauses, and notes the moves so far, even if the page has not judged them yet. */
+  async keep() {
+    const { store, session } = this;
+    await session.lastAction;
+    if (!this.hasBegun || turnOf(store.state) < 0 || store.state.detour) return;
+    await session.pause();
+    this.#note((await session.query('judge', [], [], false)).verdict);
   }
 
   async #findSeed() {
@@ -83,7 +106,13 @@ export class Homework {
 
   /** @param {string} name */
   async begin(name) {
-    [this.name, this.key] = [name.normalize().trim(), 'loading'];
+    [this.name, this.key] = [
+      name
+        .normalize()
+        .replaceAll(/\p{Cf}/gu, '')
+        .trim(),
+      'loading',
+    ];
     remember(NAME, this.name);
     await this.#findSeed();
     const first = this.store.state.article?.sections.find((it) => it.stop)?.stop;
@@ -128,10 +157,12 @@ export class Homework {
   }
 
   async link() {
+    await this.keep();
     const { article } = this.store.state;
+    const time = `${new Date().toISOString().slice(0, 16).replace('T', ' ')} UTC`;
     const work = (article ? tasksOf(article) : []).map((_, task) => this.tasks.work[task] ?? '');
-    const { title, homework: file } = article ?? {};
-    const submission = { homework: 1, title, file, name: this.name, work };
+    const { title, homework: file, variant } = article ?? {};
+    const submission = { homework: 1, title, file, variant, name: this.name, time, work };
     return pageAddress() + HAND_IN + (await pack(JSON.stringify(submission)));
   }
 

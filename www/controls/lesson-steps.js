@@ -90,9 +90,12 @@ export class LessonSteps {
     );
     const target = stops?.findLast(({ i }) => i <= index) ?? stops?.[0];
     if (!target) return;
-    const { run: shown, isTurn } = commentary?.lesson ?? {};
+    const shown = commentary?.lesson?.run;
+    const hasGoal = article?.sections.some((it) => it.run === shown && it.goal);
     // A click on the text must not drop the reader's moves.
-    if (target.run === shown && isTurn && !saved?.isUnchanged) return;
+    if (hasGoal && target.run === shown && !saved?.isUnchanged)
+      return void (commentary?.lesson?.isTurn || (await session.seek(store.state.headNs)));
+    await this.homework.keep();
     const attempt = target.run === shown ? '' : this.homework.attemptIn(target.run);
     if (attempt) return void (await session.startLessonRun(target.run, target.atNs, attempt));
     const before = stops?.findLast(({ i, run }) => i < target.i && run === target.run);

@@ -70,15 +70,16 @@ export class Tools {
    * @param {boolean} staysPaused so that the user can combine several faults at one moment
    */
   #submit(id, staysPaused) {
-    const { view, selection, sceneDetails } = this.store.state;
+    const { view, selection, sceneDetails, commentary } = this.store.state;
     const button =
       view && buttonsFor(view, selection, sceneDetails).find((other) => other.id === id);
     if (!button) return;
-    // The toolbar would hide the new replica or the lost message, and on a phone the split too.
+    // The toolbar would hide the new replica or the lost message, and on a phone the split or an exercise's switches.
     if (
       (selection.kind === 'place' && !this.store.state.isDetailed) ||
       button.command.type === 'drop_message' ||
-      (button.command.type === 'split' && this.scene.geometry?.isStacked)
+      ((button.command.type === 'split' || commentary?.lesson?.isTurn) &&
+        this.scene.geometry?.isStacked)
     )
       this.store.set(selectionFor(view, 'none:0'));
     const how = staysPaused ? 'submit' : 'submitAndAnswer';

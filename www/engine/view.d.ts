@@ -222,6 +222,7 @@ export type Article = {
   rule: string,
   /** If it is a homework, what tells the versions of its file apart; otherwise empty. */
   homework: string,
+  variant: string,
   /** Its text. */
   sections: Array<ArticleSection>,
   /** The first thing that has not gone as the file says; empty if all did. */

@@ -53,7 +53,9 @@ export class ArticleView {
     );
     document.body.classList.toggle('unsolved', turn >= 0 && !state.verdict?.isSolved);
     document.body.classList.toggle('building', isBuilding(state));
-    document.body.classList.toggle('crowded', (state.view?.nodes.length ?? 0) > FEW_NODES);
+    // The tools of an exercise take room too.
+    const room = FEW_NODES - Number(turn >= 0 && !isBuilding(state));
+    document.body.classList.toggle('crowded', (state.view?.nodes.length ?? 0) > room);
     document.body.classList.toggle('asking', asks);
     render(isReading ? nothing : this.#drawAlone(state, asks), this.belowHeadline);
     const { homework } = this.steps;
@@ -147,11 +149,16 @@ export class ArticleView {
     const { task, goal, stop } = article.sections[index] ?? {};
     const number = tasksOf(article).indexOf(index);
     if (task) return [stop ? drawLogs(task.logs) : nothing, drawTask(task, number, steps.homework)];
-    if (!goal || index !== turnOf(state)) return nothing;
-    return drawGoal(goal, state, this.exercise, async () => {
+    if (!goal || index !== turnOf(state))
+      return goal ? html`<p class="goal">Your turn begins at this stop.</p>` : nothing;
+    const { homework } = steps;
+    const startAgain = async () => {
       await steps.startAgain();
-      if (steps.homework.hasBegun) steps.homework.set(number, '');
-    });
+      if (homework.hasBegun) homework.set(number, '');
+    };
+    const isKept =
+      homework.hasBegun && homework.tasks.solved[number] && state.verdict?.isSolved === false;
+    return html`${drawGoal(goal, state, this.exercise, startAgain)}${isKept ? html`<p class="paper">You will hand in your earlier solution.</p>` : nothing}`;
   }
 
   /**

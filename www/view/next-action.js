@@ -173,11 +173,14 @@ export function nextAction(state) {
 function inLesson(state) {
   const { article, commentary, playing } = state;
   const next = article?.sections[stepOf(state, 1)];
+  const { run } = commentary?.lesson ?? {};
+  if (next?.run !== run && article?.sections.some((it) => it.run === run && it.goal))
+    return { label: 'Back to your turn', about: '', busy: false, resumes: true };
   if (!article || !next) return toNextUnit(state);
   const step = { label: 'Next', about: '', busy: false, steps: true };
   if (isAsking(state) && !playing)
     return { ...step, label: 'Just show me', about: 'Skip the question' };
-  if (!next.stop || !article.switch || next.run === commentary?.lesson?.run) return step;
+  if (!next.stop || !article.switch || next.run === run) return step;
   return { ...step, label: article.rule ? 'Switch it off' : 'Compare', about: article.switch };
 }
 

@@ -13,6 +13,8 @@ use shardscope_runtime::time_text::span;
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Finding {
     pub(crate) holds: bool,
+    /// Whether this run cannot decide it. Then neither it nor its opposite holds.
+    pub(crate) is_unknown: bool,
     /// What is the case, in sentences.
     pub(crate) text: String,
     /// A script that shows it, from the moment of the claim on.
@@ -53,6 +55,10 @@ impl Finding {
         Self { holds, text, ..Self::default() }
     }
 
+    pub(crate) fn unknown(text: String) -> Self {
+        Self { is_unknown: true, ..Self::new(false, text) }
+    }
+
     /// The first one that is false, or else all of them together.
     fn all(findings: Vec<Self>) -> Self {
         let join = |all: Self, next: Self| match (all.holds, next.holds) {
@@ -78,7 +84,9 @@ impl Case<'_> {
         let mut findings = Vec::new();
         for part in claim.to_lowercase().replace(',', " ").split(" and ") {
             findings.push(match &part.split_whitespace().collect::<Vec<_>>()[..] {
-                ["not", words @ ..] => self.one(words).map(|it| Finding { holds: !it.holds, ..it }),
+                ["not", words @ ..] => {
+                    self.one(words).map(|it| Finding { holds: !it.holds && !it.is_unknown, ..it })
+                }
                 words => self.one(words),
             }?);
         }
@@ -110,7 +118,7 @@ impl Case<'_> {
                 let text = match accepts {
                     Some(true) => format!("{name} has accepted its last call."),
                     Some(false) => format!("{name} has refused its last call."),
-                    None => format!("No answer of {name} is known."),
+                    None => return Ok(Finding::unknown(format!("No answer of {name} is known."))),
                 };
                 (accepts == Some(verb == "accepts"), text)
             }
@@ -132,6 +140,13 @@ impl Case<'_> {
             ["at", "least", count, "voter" | "voters"] => {
                 let fewest = facts.fewest_voters;
                 (fewest >= number(count)?, format!("The smallest number of voters is {fewest}."))
+            }
+            ["entry", index, "of", "term", term, "is", "lost"] => {
+                let (index, term) = (number(index)?, number(term)?);
+                let holders = facts.logs.iter().filter(|it| it.has(index, Some(term)));
+                let holders = names(&holders.map(|it| it.node).collect::<Vec<_>>());
+                let place = if holders.is_empty() { "no node" } else { &holders };
+                (holders.is_empty(), format!("Entry {index} of term {term} is on {place}."))
             }
             ["impossible", ref logs @ ..] => self.impossible(logs)?,
             _ => return self.about_run(words),
@@ -176,12 +191,14 @@ impl Case<'_> {
                 _ => return Err(no_claim(chain)),
             };
             let holds = events.any(|it| it.0 == name && on.is_none_or(|on| it.1 == Some(on)));
+            let who = on.map(|node| format!("{node} ")).unwrap_or_default();
+            let what = who + &name.replace(['-', '_'], " ");
             let when = match (holds, findings.is_empty()) {
-                (true, _) => "has happened",
-                (false, true) => "has not happened",
-                (false, false) => "has not happened after that",
+                (true, _) => "Seen",
+                (false, true) => "Not seen",
+                (false, false) => "Not seen after that",
             };
-            findings.push((holds, format!("“{}” {when}.", words.join(" "))));
+            findings.push((holds, format!("{when}: {what}.")));
         }
         let shown = findings.iter().position(|it| !it.0).map_or(findings.len(), |at| at + 1);
         let texts: Vec<&str> = findings[..shown].iter().map(|it| it.1.as_str()).collect();
@@ -232,7 +249,7 @@ impl Case<'_> {
                 let (index, node) = (number(index)?, self.node(name)?);
                 let log = self.facts.logs.iter().find(|it| it.node == node);
                 let Some(term) = log.and_then(|it| it.term_at(index)) else {
-                    return Ok(Finding::new(false, format!("{name} has no entry {index}.")));
+                    return Ok(Finding::unknown(format!("{name} has no entry {index}.")));
                 };
                 Query::CanLose(index, term)
             }
@@ -268,7 +285,7 @@ impl Case<'_> {
         let figure = (self.ask)(query).figure;
         let text = match query {
             Query::Rate => format!("The throughput is {figure} requests/s."),
-            _ if figure == 0 => return Ok(Finding::new(false, "No request is answered.".into())),
+            _ if figure == 0 => return Ok(Finding::unknown("No request is answered.".into())),
             _ => format!("The median latency is {}.", span(figure)),
         };
         let holds = if rest[0] == "above" { figure * 100 > limit } else { figure * 100 < limit };

@@ -137,9 +137,14 @@ impl Lesson {
 
     /// The options of one of its runs, without random logs.
     pub(crate) fn options(&self, run: usize, seed: u64) -> Result<Options, ScriptError> {
-        let runs = &self.runs[if self.switch.is_some() { 0 } else { run }..=run];
+        let runs = &self.runs[self.setup_of(run)..=run];
         let base = if runs[0].is_large { Options::seeded(seed) } else { small_cluster(seed) };
         runs.iter().try_fold(base, |options, run| run.options.options_from(&options))
+    }
+
+    /// The run whose setup this one has.
+    pub(crate) fn setup_of(&self, run: usize) -> usize {
+        if self.switch.is_some() { 0 } else { run }
     }
 
     /// Whether these options have the lesson's rule switched off.

@@ -55,17 +55,19 @@ fn draw(seed: u64, voters: u16) -> Option<Vec<Given>> {
     let (mut leader, nodes) = (NodeId(1), (1..=voters).map(NodeId));
     act(Command::HoldTimers, 10);
     for _ in 0..ROUNDS_MAX {
-        let mut wall = |leader, halves| {
-            let group = nodes.clone().filter(|it| *it == leader || rng.chance(halves, 4)).collect();
+        let mut wall = |leader| {
+            let group = nodes.clone().filter(|it| *it == leader || rng.chance(1, 3)).collect();
             Command::Separate { groups: vec![group], one_way: false }
         };
-        let (narrow, next) = (wall(leader, 2), NodeId(1 + rng.below(voters.into()) as u16));
+        let (narrow, next) = (wall(leader), NodeId(1 + rng.below(voters.into()) as u16));
         act(narrow, 0);
         for _ in 0..rng.below(3) {
             act(Command::Client { number: 1 + rng.below(CLIENTS.into()) }, 0);
             act(Command::Write { key: Key(1), value: 1 }, 3);
         }
-        let mut logs: Vec<Given> = StoredLog::all(&cluster).iter().map(given).collect();
+        let stored = StoredLog::all(&cluster);
+        let mut logs: Vec<Given> = stored.iter().map(given).collect();
+        let is_settled = stored.iter().any(|it| it.commit >= FIRST_LOG_MIN as u64);
         if logs.iter().any(|it| it.log.len() > LOG_MAX) {
             return None;
         }
@@ -74,6 +76,9 @@ fn draw(seed: u64, voters: u16) -> Option<Vec<Given>> {
             let given = nodes.clone().zip(logs).map(|(node, it)| Given { node, ..it }).collect();
             let drawn = Options { given, ..options };
             return drawn.check_given().is_ok().then_some(drawn.given);
+        }
+        if is_settled {
+            return None;
         }
         act(Command::Crash { node: leader }, 0);
         act(Command::Heal, 0);

@@ -44,11 +44,19 @@ impl Lesson {
         reader.start_run();
         reader.start_section(Vec::new());
         let mut notes = Vec::new();
-        for (line, block) in blocks(&text)? {
+        let blocks = blocks(&text)?;
+        let starts: Vec<u32> = blocks.iter().map(|it| it.0).collect();
+        for (line, block) in blocks {
             match block {
                 Block::Note(place) => notes.push(place),
                 Block::Prose(prose, figures) => {
                     reader.add_prose(prose, figures).map_err(at(line))?;
+                    if reader.run().goal.is_some() && reader.section().heading.is_empty() {
+                        let next = starts.iter().copied().find(|it| *it > line);
+                        reader
+                            .secret_lines
+                            .extend(line..next.unwrap_or(text.lines().count() as u32 + 1));
+                    }
                 }
                 Block::Fenced(info, lines) => reader.add_block(line, &info, &lines)?,
             }
@@ -380,12 +388,13 @@ fn check_run(run: &LessonRun, options: &Options) -> Result<(), ScriptError> {
     Script::parse(solution)?.check(options)
 }
 
-/// A text without its notes and these lines. All other lines keep their numbers.
+/// A text without its notes and these lines. No gap shows where they were.
 fn without_secrets(text: &str, notes: &[std::ops::Range<usize>], lines: &[u32]) -> String {
     let mut line = 1;
     let is_kept = |&(place, character): &(usize, char)| {
+        let is_secret = lines.contains(&line) || notes.iter().any(|it| it.contains(&place));
         line += u32::from(character == '\n');
-        character == '\n' || !(lines.contains(&line) || notes.iter().any(|it| it.contains(&place)))
+        !is_secret
     };
     text.char_indices().filter(is_kept).map(|it| it.1).collect()
 }

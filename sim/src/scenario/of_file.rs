@@ -6,7 +6,7 @@ use super::course::rule_of;
 use super::{CourseUnit, NUMBERED, OFF};
 use crate::error::ScriptError;
 use crate::lesson::{Goal, Lesson, Style, digest_of, random_logs};
-use crate::options::Options;
+use crate::options::{Given, Options};
 use crate::view::ScenarioView;
 
 /// The name of a lesson that is not built in.
@@ -94,12 +94,17 @@ impl Scenario {
     /// The options of its run.
     #[must_use]
     pub fn options(&self, seed: u64) -> Options {
-        let Lesson { runs, switch, shared_text, .. } = &*self.lesson;
+        let setup = self.lesson.setup_of(self.run);
+        self.options_with(seed, &|options| random_logs(options, setup))
+    }
+
+    /// `draw` is called if the run has random logs.
+    pub(crate) fn options_with(&self, seed: u64, draw: &dyn Fn(&Options) -> Vec<Given>) -> Options {
+        let Lesson { runs, shared_text, .. } = &*self.lesson;
         let mut options =
             self.lesson.options(self.run, seed).expect("they were checked with the file");
-        let setup = if switch.is_some() { 0 } else { self.run };
-        if runs[setup].has_random_logs {
-            options.given = random_logs(&options, setup);
+        if runs[self.lesson.setup_of(self.run)].has_random_logs {
+            options.given = draw(&options);
         }
         let lesson = if self.unit.is_some() { String::new() } else { shared_text.clone() };
         Options { scenario: self.name(), lesson, ..options }

@@ -155,9 +155,13 @@ impl Simulation {
         self.advance(Duration::from_nanos(duration_ns), Budget::UNBOUNDED);
     }
 
-    /// Runs a line of a script, and adds it to `script`. Returns whether it was accepted.
+    /// Runs a line of a script, and adds it to `script` if it is accepted. Returns whether it is.
     pub(super) fn follow(&mut self, line: &str, script: &mut String) -> bool {
-        *script += &format!("{line}\n");
-        Script::parse(line).is_ok_and(|it| it.run(self, Duration::from_millis(500)).is_ok())
+        let limit = Duration::from_millis(500);
+        let is_accepted = Script::parse(line).is_ok_and(|it| it.run(self, limit).is_ok());
+        if is_accepted {
+            *script += &format!("{line}\n");
+        }
+        is_accepted
     }
 }

@@ -13,6 +13,7 @@ use crate::stage::{StoredLog, has_unflushed_entry};
 use shardscope_core::event::Role;
 use shardscope_core::id::NodeId;
 use shardscope_core::node::{Node, NodeStatus};
+use shardscope_core::runtime::nanos;
 
 /// One timeout learns the highest term from a refusal, and one passes it. The others cover a reply that comes late.
 const TIMEOUTS_MAX: usize = 4;
@@ -42,7 +43,7 @@ impl Futures<'_> {
     pub(super) fn can_win(&mut self, candidate: NodeId) -> Finding {
         let logs = match self.now.small_cluster_logs() {
             Ok(logs) => logs,
-            Err(text) => return Finding::new(false, text),
+            Err(text) => return Finding::unknown(text),
         };
         let voters: Vec<NodeId> = logs.iter().filter(|it| it.votes).map(|it| it.node).collect();
         if !voters.contains(&candidate) {
@@ -76,11 +77,11 @@ impl Futures<'_> {
     pub(super) fn can_lose(&mut self, index: u64, term: u64) -> Finding {
         let logs = match self.now.small_cluster_logs() {
             Ok(logs) => logs,
-            Err(text) => return Finding::new(false, text),
+            Err(text) => return Finding::unknown(text),
         };
         let name = format!("Entry {index} of term {term}");
         if !logs.iter().any(|it| it.has(index, Some(term))) {
-            return Finding::new(false, format!("{name} is in no log."));
+            return Finding::unknown(format!("{name} is in no log."));
         }
         let (holders, mut others): (Vec<_>, Vec<_>) =
             logs.iter().filter(|it| it.votes).partition(|it| it.has(index, Some(term)));
@@ -154,11 +155,9 @@ impl Futures<'_> {
 
 impl Plan {
     fn run(&self, run: &mut Simulation, script: &mut String) -> bool {
-        let is_prepared = self.preparation.iter().all(|line| {
-            if line == LEASE { run.outlast_leases(script) } else { run.follow(line, script) }
-        }) && self
-            .cleaner
-            .is_none_or(|leader| run.clean(leader, self.entry.unwrap_or_default(), script));
+        run.prepare(&self.preparation, script);
+        let entry = self.entry.unwrap_or_default();
+        let is_prepared = self.cleaner.is_none_or(|leader| run.clean(leader, entry, script));
         if !is_prepared || !run.elect(self.candidate, script) {
             return false;
         }
@@ -218,6 +217,9 @@ impl Simulation {
         add("resume", &|it| it.status() == NodeStatus::Paused && !crashes(it));
         add("release_disk", &|it| stall(it).held);
         add("free_disk", &|it| stall(it).full);
+        let usual_ns = self.options().flush_latency_ns;
+        let slow = cluster.nodes.iter().filter(|it| nanos(cluster.medium(it).latency()) > usual_ns);
+        lines.extend(slow.map(|it| format!("slow_disk {} flush_latency_ns={usual_ns}", it.id())));
         // A node that starts first asks the others about its disk.
         lines.push("heal".into());
         let down = cluster.nodes.iter().filter(|it| it.status() == NodeStatus::Down || crashes(it));
@@ -225,7 +227,17 @@ impl Simulation {
         lines
     }
 
-    fn outlast_leases(&mut self, script: &mut String) -> bool {
+    /// A line is refused if it has nothing to do, such as isolating the last node.
+    fn prepare(&mut self, lines: &[String], script: &mut String) {
+        for line in lines {
+            match line.as_str() {
+                LEASE => self.outlast_leases(script),
+                line => drop(self.follow(line, script)),
+            }
+        }
+    }
+
+    fn outlast_leases(&mut self, script: &mut String) {
         let mut waited_ms = 0;
         while waited_ms < START_MAX_MS && self.cluster.nodes.iter().any(Node::is_checking_disk) {
             self.wait(100_000_000);
@@ -234,7 +246,6 @@ impl Simulation {
         let lease_ms = self.options().election_timeout_ms.1 + 100;
         self.wait(lease_ms * 1_000_000);
         *script += &format!("wait {} ms\n", waited_ms + lease_ms);
-        true
     }
 
     /// A line that waits for so many round trips with their flushes.
@@ -271,8 +282,9 @@ impl Simulation {
                 }
             }
         }
-        let restart = format!("isolate {leader}\ncrash {leader}\nheal\nrestart {leader}");
-        self.follow(&restart, script) && self.outlast_leases(script)
+        let restart = ["isolate #", "crash #", "heal", "restart #", LEASE];
+        self.prepare(&restart.map(|it| it.replace('#', &leader.to_string())), script);
+        true
     }
 }
 

@@ -12,7 +12,7 @@ pub(super) fn print(text: &str, seed: u64) -> Result<(), String> {
     let article = Article::play(&scenario, seed);
     println!("{}", article.title);
     let mut shown_run = 0;
-    for ArticleSection { run, heading, stop, question, goal, .. } in &article.sections {
+    for ArticleSection { run, heading, stop, question, task, goal, .. } in &article.sections {
         if std::mem::replace(&mut shown_run, *run) != *run {
             match article.switch.as_str() {
                 "" => println!(),
@@ -22,6 +22,11 @@ pub(super) fn print(text: &str, seed: u64) -> Result<(), String> {
         if let Some(stop) = stop {
             let time = Time::from_nanos(stop.at_ns).to_string();
             println!("{time:>12}  {}", Prose::caption(heading).replace("**", ""));
+        }
+        for (node, terms) in
+            (1..).zip(task.iter().filter(|_| stop.is_some()).flat_map(|it| &it.logs))
+        {
+            println!("{:12}  n{node} {terms:?}", "");
         }
         if let Some(goal) = goal {
             goal.items.iter().for_each(|item| println!("{:12}  Goal: {item}", ""));
