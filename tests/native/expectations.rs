@@ -25,7 +25,7 @@ fn a_false_claim_fails_the_run_and_says_what_is_the_case() {
         (
             "happened majority, then node_crashed on n3",
             "happened node_crashed, then won",
-            "after that",
+            "Not seen after that: won",
         ),
         ("n2 can win", "n3 can win", "n3 won in none of"),
         ("not entry 3 of n1 can be lost", "entry 3 of n1 can be lost", "n3 did not win"),
