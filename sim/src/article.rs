@@ -1,40 +1,14 @@
-//! Plays the runs of a lesson. The result is its text with the figures, the times of the stops, and the right answers.
+//! A lesson as its reader gets it: its text with the figures, the times of the stops, and the right answers.
 
-use std::time::Duration;
+mod played;
 
 use serde::Serialize;
 
-use crate::command::Command;
 use crate::deviation::Deviation;
-use crate::error::{Error, ScriptError};
-use crate::exercise::moves_of;
-use crate::lesson::{
-    Case, Cue, Facts, Finding, Goal, Known, LessonRun, Prose, Query, Question, Section, Stop,
-    Style, Words, digest_of,
-};
-use crate::narrator::Picture;
+use crate::lesson::{LessonRun, Prose, Style, digest_of};
 use crate::options::Options;
 use crate::scenario::Scenario;
-use crate::script::Script;
-use crate::simulation::{Budget, Futures, Simulation};
-use shardscope_core::order::Order as _;
-use shardscope_engine::cluster::TimedCommand;
-
-/// No lesson waits this long for an event.
-const WAIT_MAX: Duration = Duration::from_secs(30);
-/// A stop may come after the last command. This is enough for several elections.
-const AFTER_SCRIPT: Duration = Duration::from_secs(10);
-/// By this time after its last stop, a script has ended.
-const SCRIPT_END_NS: u64 = 20_000;
-/// The page plays a lesson before it shows it, so a long one would keep its reader waiting.
-const SCRIPT_MAX_NS: u64 = 300_000_000_000;
-/// How long the reader follows the messages after a request, after another command, and before an event.
-const REQUEST_NS: u64 = 14_000_000;
-const COMMAND_NS: u64 = 3_000_000;
-const LEAD_IN_NS: u64 = 7_000_000;
-/// The way to a stop shows at most this many spans, and only the end of a longer one.
-const SPANS_MAX: usize = 3;
-const SPAN_MAX_NS: u64 = 24_000_000;
+use played::{Played, is_request};
 
 /// A lesson as its reader gets it, for one seed.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -151,17 +125,6 @@ pub struct ArticleQuestion {
     pub answers: Vec<(String, bool, String)>,
 }
 
-/// The stops of a run, with the facts and the picture of those that it has reached.
-struct Played<'a> {
-    scenario: &'a Scenario,
-    options: Options,
-    stops: &'a [Stop],
-    facts: Vec<Option<Facts>>,
-    pictures: Vec<Picture>,
-    commands: Vec<TimedCommand>,
-    mistake: Option<String>,
-}
-
 impl Article {
     /// The article of a scenario's file; `None` if the page tells that file one sentence at a time.
     #[must_use]
@@ -216,10 +179,6 @@ fn has_requests(run: &LessonRun) -> bool {
         || run.goal.as_ref().is_some_and(|it| it.tools.contains(&"write"))
 }
 
-fn is_request(command: &Command) -> bool {
-    matches!(command, Command::Read { .. } | Command::Write { .. })
-}
-
 fn name_of_change(with: &Options, without: &Options) -> &'static str {
     match without.plant {
         Some(plant) => plant.name(),
@@ -227,202 +186,4 @@ fn name_of_change(with: &Options, without: &Options) -> &'static str {
         None if with.election_timeout_ms != without.election_timeout_ms => "election_timeout_ms",
         None => "option",
     }
-}
-
-impl<'a> Played<'a> {
-    fn of(scenario: &'a Scenario, seed: u64) -> Self {
-        let stops = &scenario.lesson.runs[scenario.run].stops;
-        let (options, facts, pictures, commands) = (scenario.options(seed), vec![], vec![], vec![]);
-        let mut played =
-            Self { scenario, options, stops, facts, pictures, commands, mistake: None };
-        played.mistake = played.play().err().map(|it| it.to_string());
-        played
-    }
-
-    fn play(&mut self) -> Result<(), Error> {
-        let script = Script::parse(self.scenario.script())?;
-        let mut planned_ns = 0;
-        for step in &script.steps {
-            planned_ns = step.at_ns.unwrap_or(0).max(planned_ns) + step.after_ns;
-            if planned_ns > SCRIPT_MAX_NS {
-                return Err(mistake(step.line, "a run of a lesson takes at most five minutes"));
-            }
-        }
-        let mut run = Simulation::without_checkers(&self.options)?;
-        let result = script.run(&mut run, WAIT_MAX);
-        let missed = |run: &Simulation| {
-            let mut all = self.stops.iter().zip(facts_of(run));
-            all.find(|(stop, facts)| facts.is_none() && !stop.is_optional).map(|it| it.0)
-        };
-        let end = run.time() + AFTER_SCRIPT;
-        while result.is_ok() && missed(&run).is_some() && run.time() < end {
-            run.advance(Duration::from_millis(100), Budget::UNBOUNDED);
-        }
-        (self.facts, self.pictures) = (facts_of(&run).into(), run.narrator().pictures());
-        self.commands = run.recording().commands;
-        result?;
-        if let Some(stop) = missed(&run) {
-            let reason = "the run never gets to this stop. Either it does not happen, or it happens \
-                          before the stop above: \"show\" delays no command, so write a time, such \
-                          as: after 1 s crash n1";
-            return Err(mistake(stop.line, reason));
-        }
-        let hidden = self.pictures.windows(2).find(|it| it[0].told_ns == it[1].told_ns);
-        match hidden.and_then(|it| self.stops.iter().find(|stop| stop.id == it[1].id)) {
-            Some(Stop { line, words: Words::Own { .. }, .. }) => Err(mistake(
-                *line,
-                "this stop is at the same instant as the one above: begin it with a time, such \
-                 as: wait 10 ms",
-            )),
-            _ => Ok(()),
-        }
-    }
-
-    fn known(&self, last: Option<usize>) -> Known<'_> {
-        Known { stops: &self.stops[..last.map_or(0, |it| it + 1)], facts: &self.facts }
-    }
-
-    fn stop(&self, id: &str) -> Option<ArticleStop> {
-        let at = self.pictures.iter().position(|it| it.id == id)?;
-        let Picture { told_ns, holds_ns, .. } = self.pictures[at];
-        // The picture shows neither the next stop nor a command that leads to it.
-        let command_ns = self.commands.iter().map(|it| it.time_ns).find(|it| *it > told_ns);
-        let next_ns = self.pictures.get(at + 1).map(|next| next.told_ns);
-        let latest_ns = command_ns.into_iter().chain(next_ns).min().unwrap_or(u64::MAX);
-        let deviation = self.stops.iter().find(|it| it.id == id)?.deviation;
-        // A reader takes over after the script, whose last line waits for a moment.
-        let is_turn = next_ns.is_none() && self.scenario.goal().is_some();
-        let least_ns = if is_turn { SCRIPT_END_NS } else { 1 };
-        let at_ns = holds_ns.min(latest_ns.saturating_sub(1)).max(told_ns + least_ns);
-        Some(ArticleStop { id: id.into(), at_ns, spans: self.spans(at, at_ns), deviation })
-    }
-
-    fn spans(&self, picture: usize, at_ns: u64) -> Vec<(u64, u64)> {
-        let Picture { id, told_ns, .. } = &self.pictures[picture];
-        let since_ns = self.pictures[..picture].last().map_or(0, |it| it.told_ns);
-        let given = self.commands.iter().filter(|it| (since_ns..=*told_ns).contains(&it.time_ns));
-        let of_commands = given.filter_map(|it| match it.command {
-            Command::Mark => None,
-            _ if is_request(&it.command) => Some((it.time_ns, REQUEST_NS)),
-            _ => Some((it.time_ns, COMMAND_NS)),
-        });
-        let is_event = !self.stops.iter().any(|it| it.id == *id && it.cues == [Cue::Mark]);
-        let last = (told_ns.saturating_sub(if is_event { LEAD_IN_NS } else { 0 }), at_ns);
-        let mut all: Vec<_> = of_commands.map(|(at, ns)| (at, at_ns.min(at + ns))).collect();
-        all.push(last);
-        all.order();
-        let mut spans: Vec<(u64, u64)> = Vec::new();
-        for (from, to) in all {
-            match spans.last_mut() {
-                Some(last) if from <= last.1 + LEAD_IN_NS => last.1 = last.1.max(to),
-                _ => spans.push((from, to)),
-            }
-        }
-        let shown = spans[spans.len().saturating_sub(SPANS_MAX)..].iter();
-        shown.map(|&(from, to)| (from.max(to.saturating_sub(SPAN_MAX_NS)), to)).collect()
-    }
-
-    fn section(&mut self, section: &Section, decides: bool) -> ArticleSection {
-        let asked = section.question.as_ref();
-        let question = asked.filter(|_| decides).and_then(|it| self.question(it, section.stop));
-        let fill = |text: &str| self.known(section.stop).fill(text);
-        let own = section.stop.filter(|_| section.is_stop);
-        let is_homework = self.scenario.lesson.is_homework;
-        let logs = self.known(section.stop).at(None).unwrap_or_default().logs;
-        let task = |it: &Question| ArticleTask {
-            text: fill(it.text.trim()),
-            answers: it.answers.iter().map(|it| fill(&it.text)).collect(),
-            logs: logs
-                .iter()
-                .filter(|_| !self.options.given.is_empty())
-                .map(|it| it.terms.clone())
-                .collect(),
-            takes_several: it.takes_several,
-        };
-        let goal = |it: &Goal| ArticleGoal {
-            items: it.items.iter().map(|it| fill(&it.text)).collect(),
-            tools: it.tools.clone(),
-            moves_max: it.moves_max,
-            hint: fill(&it.hint),
-            solution: moves_of(if is_homework { "" } else { &it.solution }),
-        };
-        ArticleSection {
-            run: section.run,
-            heading: Prose::filled(&section.heading, &fill),
-            body: Prose::filled(&section.body, &fill),
-            stop: own.and_then(|at| self.stop(&self.stops[at].id)),
-            question,
-            task: asked.filter(|_| is_homework).map(task),
-            goal: self.scenario.goal().filter(|_| section.has_goal).map(goal),
-        }
-    }
-
-    fn question(&mut self, question: &Question, asked: Option<usize>) -> Option<ArticleQuestion> {
-        let deciding = self.stops.iter().position(|it| it.id == question.decided_at);
-        let findings = self.decide(question, deciding).map_err(|it| it.to_string());
-        let findings = findings.map_err(|it| self.mistake.get_or_insert(it)).ok()?;
-        let (before, after) = (self.known(asked), self.known(deciding));
-        let answers = question.answers.iter().zip(findings).map(|(it, found)| {
-            let reason =
-                if it.reason.is_empty() { found.text } else { after.fill(it.reason.trim()) };
-            (before.fill(&it.text), found.holds, reason)
-        });
-        let decided = ArticleQuestion {
-            text: before.fill(question.text.trim()),
-            decided_ns: self.stop(&question.decided_at)?.at_ns,
-            answers: answers.collect(),
-        };
-        let right = decided.answers.iter().filter(|it| it.1).count();
-        if right == 0 || right == decided.answers.len() && !question.takes_several {
-            let which = if right == 0 { "no" } else { "every" };
-            let reason = format!(
-                "{which} answer is right at the stop \"{}\"; ```ask can name a later stop",
-                question.decided_at
-            );
-            self.mistake.get_or_insert(mistake(question.line, &reason).to_string());
-        }
-        Some(decided)
-    }
-
-    /// What the run says about each answer.
-    fn decide(&self, question: &Question, stop: Option<usize>) -> Result<Vec<Finding>, Error> {
-        let (known, refuse) = (self.known(stop), |it: String| mistake(question.line, &it));
-        let mut facts = known.at(None).map_err(refuse)?;
-        let needs_run = std::cell::Cell::new(!question.script.is_empty());
-        let judge = |facts: &Facts, ask: &mut dyn FnMut(Query) -> Finding| {
-            let mut case = Case { options: &self.options, facts, known, ask };
-            question.answers.iter().map(|it| case.judge(&it.claim).map_err(refuse)).collect()
-        };
-        let from_facts = judge(&facts, &mut |query| match query {
-            Query::Rate => Finding { figure: facts.rate, ..Finding::default() },
-            Query::Latency(None) => Finding { figure: facts.latency_ns(0), ..Finding::default() },
-            _ => {
-                needs_run.set(true);
-                Finding::default()
-            }
-        });
-        let picture = self.pictures.iter().find(|it| it.id == question.decided_at);
-        let Some(&Picture { told_ns, .. }) = picture.filter(|_| needs_run.get()) else {
-            return from_facts;
-        };
-        let mut commands = self.commands.clone();
-        commands.retain(|it| it.time_ns <= told_ns);
-        commands.push(TimedCommand { fired: u64::MAX, time_ns: told_ns, command: Command::Mark });
-        let mut run = Simulation::at_start(&self.options);
-        run.repeat(&commands, &mut |_, _| {});
-        if !question.script.is_empty() {
-            Script::parse(&question.script)?.run(&mut run, WAIT_MAX)?;
-            facts = run.facts();
-        }
-        let mut futures = Futures::by_replays(&run);
-        judge(&facts, &mut |query| futures.answer(query, &facts))
-    }
-}
-
-fn facts_of(run: &Simulation) -> &[Option<Facts>] {
-    run.narrator().known().map_or(&[], |it| it.facts)
-}
-
-fn mistake(line: u32, reason: &str) -> Error {
-    ScriptError { line, reason: reason.into() }.into()
 }

@@ -108,6 +108,8 @@ impl Host for Engine {
     }
 
     fn check_lesson(text: &str, seed: u64) -> Result<(), CallError> {
+        // A question without a right answer in one student's variant must not lock that student out.
+        let seed = if Homework::parse(text).is_ok() { DEFAULT_SEED } else { seed };
         let mistake = Article::play(&Scenario::parse(text)?, seed).mistake;
         if mistake.is_empty() { Ok(()) } else { Err(mistake.into()) }
     }

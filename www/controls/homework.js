@@ -14,6 +14,8 @@ import { scriptHash } from './script-links.js';
 
 /** The items of local storage: the last name, and after this prefix, a seed and a sheet, the work of a student. */
 const [NAME, WORK] = ['shardscope-student', 'shardscope-homework'];
+/** These come along when a name is pasted, and would choose another variant. */
+const INVISIBLE = /[\u00ad\u200b\u200e\u200f\u2060\ufeff]/g;
 
 /**
  * The sections that have a question or a goal.
@@ -109,7 +111,7 @@ export class Homework {
     [this.name, this.key] = [
       name
         .normalize()
-        .replaceAll(/\p{Cf}/gu, '')
+        .replaceAll(INVISIBLE, '')
         .trim(),
       'loading',
     ];
@@ -167,8 +169,7 @@ export class Homework {
   }
 
   async saveFile() {
-    const name = this.name.replaceAll(/[^\p{L}\p{N}]+/gu, '-');
-    save(new Blob([`${await this.link()}\n`]), `homework-${name}.txt`);
+    save(new Blob([`${await this.link()}\n`]), `homework ${this.name}.txt`);
   }
 
   async linkForStudents() {

@@ -212,7 +212,7 @@ export type Article = {
   paper: string,
   /** The parts of the stage that it has not introduced. */
   hidden: Array<string>,
-  /** Whether its client sends a request. Otherwise the stage needs no keys. */
+  /** For each run, whether its client sends a request. Otherwise the stage needs no keys. */
   hasRequests: Array<boolean>,
   /** The name of each of its runs in links. */
   runs: Array<string>,
@@ -222,6 +222,7 @@ export type Article = {
   rule: string,
   /** If it is a homework, what tells the versions of its file apart; otherwise empty. */
   homework: string,
+  /** What tells the logs of its variants apart. */
   variant: string,
   /** Its text. */
   sections: Array<ArticleSection>,
@@ -279,6 +280,7 @@ export type ArticleTask = {
   text: string,
   /** Those of each answer. */
   answers: Array<string>,
+  /** With given logs, the terms in each at this stop. A small stage shows only their ends. */
   logs: Array<Array<number>>,
   /** Whether the reader ticks all right answers. */
   takesSeveral: boolean, };

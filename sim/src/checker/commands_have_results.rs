@@ -21,6 +21,7 @@ use crate::options::Options;
 use shardscope_core::event::{Event, EventKind, PlacementStep, Role};
 use shardscope_core::id::{NodeId, ShardId};
 use shardscope_core::key::{Descriptor, Epoch, Member};
+use shardscope_core::order::inserted;
 use shardscope_core::probe::{Claim, ClusterState, Fact, Goal, ShardFact};
 
 /// Before a transfer, placement may wait for a dozen nodes that do not answer.
@@ -105,7 +106,7 @@ impl CommandsHaveResults {
 }
 
 fn layout(shard: ShardId, members: &[Member]) -> Goal {
-    Goal::Layout(shard, members.iter().map(|it| (it.node, it.voter)).collect())
+    Goal::Layout(shard, inserted(members.iter().map(|it| (it.node, it.voter))))
 }
 
 fn reaches(event: &EventKind, goal: &Goal) -> bool {

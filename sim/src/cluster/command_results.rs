@@ -8,6 +8,7 @@ use super::Cluster;
 use crate::command::Command;
 use crate::script::Script;
 use shardscope_core::event::EventKind;
+use shardscope_core::order::inserted;
 use shardscope_core::placement::{OperatorRequest, RequestResult};
 use shardscope_core::probe::{Claim, Fact, Goal};
 use shardscope_core::runtime::Time;
@@ -137,7 +138,7 @@ fn goal(request: &OperatorRequest) -> Goal {
             let voters = layout.voters.iter().map(|node| (*node, true));
             Goal::Layout(
                 shard,
-                voters.chain(layout.learners.iter().map(|node| (*node, false))).collect(),
+                inserted(voters.chain(layout.learners.iter().map(|node| (*node, false)))),
             )
         }
         OperatorRequest::Merge(shards, _) => Goal::Merge(shards),

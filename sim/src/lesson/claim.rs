@@ -143,7 +143,7 @@ impl Case<'_> {
             }
             ["entry", index, "of", "term", term, "is", "lost"] => {
                 let (index, term) = (number(index)?, number(term)?);
-                let holders = facts.logs.iter().filter(|it| it.has(index, Some(term)));
+                let holders = facts.logs.iter().filter(|it| it.has(index, term));
                 let holders = names(&holders.map(|it| it.node).collect::<Vec<_>>());
                 let place = if holders.is_empty() { "no node" } else { &holders };
                 (holders.is_empty(), format!("Entry {index} of term {term} is on {place}."))
@@ -161,11 +161,11 @@ impl Case<'_> {
         let (holds, what) = match words[2..] {
             ["entry", index] => {
                 let index = number(index)?;
-                (logs().any(|it| it.has(index, None)), format!("entry {index}"))
+                (logs().any(|it| it.term_at(index).is_some()), format!("entry {index}"))
             }
             ["entry", index, "of", "term", term] => {
                 let (index, term) = (number(index)?, number(term)?);
-                let holds = logs().any(|it| it.has(index, Some(term)));
+                let holds = logs().any(|it| it.term_at(index) == Some(term));
                 (holds, format!("entry {index} of term {term}"))
             }
             ["committed", "entry", index] => {

@@ -14,6 +14,7 @@ use crate::cluster::Cluster;
 use shardscope_core::event::{Event, EventKind};
 use shardscope_core::id::NodeId;
 use shardscope_core::node::{Node, NodeStatus, status};
+use shardscope_core::order::inserted;
 use shardscope_core::probe::{ClusterState, Fact, ShardFact};
 use shardscope_core::replica::ReplicaStatus;
 use shardscope_core::runtime::Time;
@@ -76,7 +77,7 @@ impl StateReporter {
         };
         let down = cluster.nodes.iter().filter(is_down);
         let nodes = cluster.nodes.iter().map(Node::id);
-        let sick: BTreeSet<NodeId> = nodes.filter(|node| !healthy.contains(node)).collect();
+        let sick: BTreeSet<NodeId> = inserted(nodes.filter(|node| !healthy.contains(node)));
         self.sick_at.extend(sick.iter().map(|node| (*node, at)));
         for node in &cluster.nodes {
             // It may have been down only between two reports.
@@ -137,7 +138,7 @@ fn healthy_nodes(cluster: &Cluster, replicas: &[ReplicaStatus]) -> BTreeSet<Node
             && is_reached(ExternalPeer::Placement)
             && applies()
     };
-    let mut healthy: BTreeSet<NodeId> = cluster.nodes.iter().filter(works).map(Node::id).collect();
+    let mut healthy: BTreeSet<NodeId> = inserted(cluster.nodes.iter().filter(works).map(Node::id));
     // If two nodes do not reach each other, the one that reaches fewer nodes counts as sick.
     let is_linked = |one: NodeId, other: NodeId| {
         one == other || cluster.wire.is_healthy(one, other) && cluster.wire.is_healthy(other, one)

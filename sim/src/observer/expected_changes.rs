@@ -8,6 +8,7 @@ use crate::cluster::Cluster;
 use shardscope_core::event::{Event, EventKind};
 use shardscope_core::id::{NodeId, ShardId};
 use shardscope_core::key::Descriptor;
+use shardscope_core::order::inserted;
 use shardscope_core::placement::OperatorRequest::{self, Move, Split};
 use shardscope_core::runtime::Time;
 
@@ -59,7 +60,7 @@ impl ExpectedChanges {
 
 fn nodes(request: &OperatorRequest) -> BTreeSet<NodeId> {
     let Move(_, layout) = request else { return BTreeSet::new() };
-    layout.voters.iter().chain(&layout.learners).copied().collect()
+    inserted(layout.voters.iter().chain(&layout.learners).copied())
 }
 
 fn is_done(request: &OperatorRequest, shard: &Descriptor) -> bool {

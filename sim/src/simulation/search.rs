@@ -80,11 +80,11 @@ impl Futures<'_> {
             Err(text) => return Finding::unknown(text),
         };
         let name = format!("Entry {index} of term {term}");
-        if !logs.iter().any(|it| it.has(index, Some(term))) {
+        if !logs.iter().any(|it| it.has(index, term)) {
             return Finding::unknown(format!("{name} is in no log."));
         }
         let (holders, mut others): (Vec<_>, Vec<_>) =
-            logs.iter().filter(|it| it.votes).partition(|it| it.has(index, Some(term)));
+            logs.iter().filter(|it| it.votes).partition(|it| it.has(index, term));
         let unflushed = holders.iter().filter(|it| self.now.has_unflushed(it.node, index));
         others.extend(unflushed.clone());
         let preparation = self.now.preparation(&unflushed.map(|it| it.node).collect::<Vec<_>>());
@@ -168,7 +168,7 @@ impl Plan {
             run.follow(&run.pause(10), script);
             run.stored_log(self.candidate).filter(has_committed)
         });
-        log.is_some_and(|it| !it.has(index, Some(term)))
+        log.is_some_and(|it| !it.has(index, term))
     }
 }
 
@@ -274,7 +274,7 @@ impl Simulation {
         if !self.elect(leader, script) {
             return false;
         }
-        for log in logs.iter().filter(|it| it.has(index, Some(term))) {
+        for log in logs.iter().filter(|it| it.has(index, term)) {
             for _ in 0..PROBES_MAX {
                 if self.stored_log(log.node).is_some_and(|it| conflict(&own, &it)) {
                     self.follow(&format!("release_message append {leader} {}", log.node), script);

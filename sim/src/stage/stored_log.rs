@@ -51,9 +51,8 @@ impl StoredLog {
         self.terms.get(usize::try_from(index.checked_sub(self.purged + 1)?).ok()?).copied()
     }
 
-    /// Whether it has an entry at this index, of this term or of any. A snapshot counts for all that it has replaced.
-    pub(crate) fn has(&self, index: u64, term: Option<u64>) -> bool {
-        (1..=self.purged).contains(&index)
-            || self.term_at(index).is_some_and(|own| term.is_none_or(|term| term == own))
+    /// Whether it has this entry. A snapshot counts for all that it has replaced.
+    pub(crate) fn has(&self, index: u64, term: u64) -> bool {
+        (1..=self.purged).contains(&index) || self.term_at(index) == Some(term)
     }
 }
