@@ -100,9 +100,9 @@ fn a_search_begins_at_any_moment() {
 }
 
 #[test]
-#[ignore = "long: runs with `cargo xtask test --ci`"]
+#[ignore = "longest: runs with `cargo xtask test --all`"]
 fn after_random_faults_the_nodes_can_win_that_the_model_names() {
-    for seed in 0..40 {
+    for seed in 0..60 {
         let (mut rng, start) = (
             Runtime::new(seed, WakeOrder::Fifo).rng("faults", &[]),
             "option voters = 5\nhold_timers",

@@ -12,8 +12,11 @@ use crate::phase::PhasePlan;
 use crate::stage::{StoredLog, has_unflushed_entry};
 use shardscope_core::event::Role;
 use shardscope_core::id::NodeId;
+use shardscope_core::message::Message;
+use shardscope_core::network::Envelope;
 use shardscope_core::node::{Node, NodeStatus};
 use shardscope_core::runtime::nanos;
+use shardscope_core::traffic::Endpoint;
 
 /// One timeout learns the highest term from a refusal, and one passes it. The others cover a reply that comes late.
 const TIMEOUTS_MAX: usize = 4;
@@ -208,13 +211,24 @@ impl Simulation {
                 cluster.nodes.iter().filter(|it| is_it(it)).map(|it| format!("{verb} {}", it.id())),
             );
         };
-        let has_role = |node: &Node, role| self.role(node.id()) == Some(role);
-        let crashes = |node: &Node| has_role(node, Role::Leader) || crashed.contains(&node.id());
+        // A paused node would read the messages that have waited for it.
+        let crashes = |node: &Node| {
+            self.role(node.id()) == Some(Role::Leader)
+                || node.status() == NodeStatus::Paused
+                || crashed.contains(&node.id())
+        };
+        let has_sent = |node: &Node| {
+            let is_own = |it: &Envelope<Message>| {
+                it.from == Endpoint::Node(node.id()) && matches!(it.payload, Message::Raft(_))
+            };
+            cluster.wire.in_flight(|mut all| (&mut all).any(|it| is_own(it.0)))
+        };
         let stall = |node: &Node| -> Stall { cluster.medium(node).stall() };
         // This drops the messages that are in flight or held.
-        add("isolate", &|it| crashes(it) || has_role(it, Role::Candidate));
+        add("isolate", &|it| {
+            crashes(it) || has_sent(it) || self.role(it.id()) == Some(Role::Candidate)
+        });
         add("crash", &crashes);
-        add("resume", &|it| it.status() == NodeStatus::Paused && !crashes(it));
         add("release_disk", &|it| stall(it).held);
         add("free_disk", &|it| stall(it).full);
         let usual_ns = self.options().flush_latency_ns;
