@@ -41,6 +41,11 @@ fn a_false_claim_fails_the_run_and_says_what_is_the_case() {
 }
 
 #[test]
+fn held_timers_do_not_decide_whether_a_crash_is_survived() {
+    assert_eq!(run("hold_timers\nafter 100 ms expect survives the crash of n1").err(), None);
+}
+
+#[test]
 fn a_claim_can_wait_and_changes_nothing() {
     let plain = "phase 1\ncrash n1\nwhen role_changed heal\nwait 4 s";
     let expecting = plain

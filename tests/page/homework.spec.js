@@ -65,6 +65,8 @@ test('a teacher hands out a link, and marks what comes back against the file', a
   await expect(page.getByRole('checkbox', { name: 'n2' })).toBeChecked();
   await button(page, 'Cause a split vote, and then let n3 win.').click();
   await expect(verdict).toContainText('Solved in 5 moves');
+  await button(page, 'Start again').click();
+  await expect(page.locator('#article')).toContainText('You will hand in your earlier solution');
   const link = await download(page, 'Save my file');
 
   await open(page, new URL(link).hash);

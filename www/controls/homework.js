@@ -108,13 +108,7 @@ export class Homework {
 
   /** @param {string} name */
   async begin(name) {
-    [this.name, this.key] = [
-      name
-        .normalize()
-        .replaceAll(INVISIBLE, '')
-        .trim(),
-      'loading',
-    ];
+    [this.name, this.key] = [name.normalize().replaceAll(INVISIBLE, '').trim(), 'loading'];
     remember(NAME, this.name);
     await this.#findSeed();
     const first = this.store.state.article?.sections.find((it) => it.stop)?.stop;

@@ -12,6 +12,8 @@ import { buttonsFor } from './actions.js';
 
 /** How many buttons are shown until the user asks for more. */
 const TOOLS_MAX = 5;
+/** In a narrower window, the toolbar covers the switches of the nodes. */
+const PHONE_MAX = 640;
 
 export class Tools {
   /**
@@ -78,8 +80,8 @@ export class Tools {
     if (
       (selection.kind === 'place' && !this.store.state.isDetailed) ||
       button.command.type === 'drop_message' ||
-      ((button.command.type === 'split' || commentary?.lesson?.isTurn) &&
-        this.scene.geometry?.isStacked)
+      (button.command.type === 'split' && this.scene.geometry?.isStacked) ||
+      (commentary?.lesson?.isTurn && innerWidth < PHONE_MAX)
     )
       this.store.set(selectionFor(view, 'none:0'));
     const how = staysPaused ? 'submit' : 'submitAndAnswer';

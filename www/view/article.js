@@ -154,7 +154,7 @@ export class ArticleView {
     const { homework } = steps;
     const startAgain = async () => {
       await steps.startAgain();
-      if (homework.hasBegun) homework.set(number, '');
+      if (homework.hasBegun && !homework.tasks.solved[number]) homework.set(number, '');
     };
     const isKept =
       homework.hasBegun && homework.tasks.solved[number] && state.verdict?.isSolved === false;

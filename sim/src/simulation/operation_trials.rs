@@ -54,6 +54,10 @@ impl Futures<'_> {
             let began = run.time();
             run.settle();
             let mut script = format!("wait {} us\n", run.time().since(began).as_micros());
+            // No cluster survives its leader's crash without an election.
+            if run.cluster.holds_timers() {
+                run.follow("release_timers", &mut script);
+            }
             for node in nodes {
                 // A node that is down stays down.
                 if run.cluster.is_up(node) {

@@ -124,15 +124,19 @@ impl Futures<'_> {
 
     /// The winner and the script of a plan that succeeds.
     fn search(&mut self, plans: &[Plan]) -> Option<(NodeId, String)> {
-        let (full, mut shortest) = plans.iter().find_map(|it| Some((it, self.try_plan(it)?)))?;
-        let mut plan = full.clone();
-        // The first line holds the timers. A wait is no move, so it stays.
-        let removable = if self.shortens { plan.preparation.len() } else { 0 };
-        for at in (1..removable).rev().filter(|at| full.preparation[*at] != LEASE) {
-            let mut shorter = plan.clone();
-            shorter.preparation.remove(at);
-            if let Some(found) = self.try_plan(&shorter).filter(|it| it.1 <= shortest.1) {
-                (plan, shortest) = (shorter, found);
+        let (plan, mut shortest) = plans.iter().find_map(|it| Some((it, self.try_plan(it)?)))?;
+        let mut plan = plan.clone();
+        // The first line holds the timers, and a wait is no move. Without one line, another can become needless.
+        let mut lines = if self.shortens { usize::MAX } else { 0 };
+        while plan.preparation.len() < lines {
+            lines = plan.preparation.len();
+            for at in (1..lines).rev() {
+                let mut shorter = plan.clone();
+                if shorter.preparation.remove(at) != LEASE
+                    && let Some(found) = self.try_plan(&shorter).filter(|it| it.1 <= shortest.1)
+                {
+                    (plan, shortest) = (shorter, found);
+                }
             }
         }
         Some((plan.candidate, shortest.0))

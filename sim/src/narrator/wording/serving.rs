@@ -36,7 +36,7 @@ pub(super) fn write(shard: ShardId, entry: &Entry, step: WriteStep) -> Sentence 
         .shows(subject),
         WriteStep::Minority { flushed, voters } => Sentence::new(
             Topic::Minority,
-            format!("Only {flushed} of {voters} replicas have the entry. That is **not a majority**."),
+            format!("Only {flushed} of {voters} replicas have the entry on disk. That is **not a majority**."),
             "The entry is not committed, so the client waits. It keeps retrying, and each retry adds an entry.",
         )
         .shows(subject)
