@@ -164,15 +164,14 @@ test('an outage leads back to its moment', async ({ page }) => {
 
 test('the cluster says who can win, and plays how an entry is lost', async ({ page }) => {
   await open(page, '?speed=10#scenario=classroom');
-  for (const name of [
-    'Build a wall between n4 and n5',
-    'Write 10',
-    'Build a wall between n2 and n3',
-    'Write 20',
-  ]) {
-    const before = await digest(page);
+  for (const [name, told] of Object.entries({
+    'Build a wall between n4 and n5': /wall|no leader/,
+    'Write 10': 'has written 10',
+    'Build a wall between n2 and n3': /wall|no leader/,
+    'Write 20': 'Only 2 of 5',
+  })) {
     await button(page, name).click();
-    await expect.poll(() => digest(page)).not.toBe(before);
+    await expect(page.locator('#headline')).toContainText(told);
     await button(page, 'Play').waitFor();
   }
   const before = await digest(page);

@@ -85,13 +85,14 @@ export class ArticleView {
     const [[article, place, , answers], last] = [this.seen, this.followed];
     const result = state.detour ?? (isTurn && state.verdict?.isSolved);
     this.followed = [article, place, result];
+    const isByHand = isTurn ? !state.saved?.isUnchanged : state.article?.homework;
     const isSame = last[0] === article && last[1] === place;
     if (result && (result !== last[2] || before.length === 0))
       this.root
         .querySelector('.goal .row, [data-testid=detour]')
         ?.scrollIntoView({ block: 'nearest' });
     // The reader of a task scrolls by hand, while the headline below it grows and shrinks.
-    else if (!isSame || !(isTurn || state.article?.homework || before[3] === answers))
+    else if (!isSame || !(isByHand || before[3] === answers))
       this.#scroll(state, before[0] === article && before[1] === place);
   }
 
@@ -208,9 +209,12 @@ export class ArticleView {
       last = /** @type {HTMLElement} */ (last.nextElementSibling);
     const showsEnd = last.offsetTop + last.offsetHeight + 48 - root.clientHeight;
     const isFirst = root.querySelector('.stop') === current;
+    // The first stop leaves the title in view, unless that would hide the heading of an exercise.
+    const headingEnd = current.offsetTop + (current.querySelector('h3')?.offsetHeight ?? 0) + 24;
+    const start = turnOf(state) < 0 ? 0 : Math.max(0, headingEnd - root.clientHeight);
     const top = hasAnswered
       ? Math.max(root.scrollTop, showsEnd)
-      : Math.min(isFirst ? 0 : current.offsetTop - 4, Math.max(showsEnd, root.scrollTop));
+      : Math.min(isFirst ? start : current.offsetTop - 4, Math.max(showsEnd, root.scrollTop));
     root.scrollTo({ top, behavior: state.reducedMotion || isFirst ? 'instant' : 'smooth' });
   }
 }
