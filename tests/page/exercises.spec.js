@@ -95,9 +95,9 @@ for (const [name, moves] of Object.entries(SOLUTIONS)) {
   });
 }
 
-test('a step back before the reader’s turn keeps the moves, and leads back to them', async ({
-  page,
-}) => {
+test('a step back before the reader’s turn keeps the moves, and leads back to them', {
+  tag: '@nightly',
+}, async ({ page }) => {
   await open(page, '?speed=10#scenario=lose-a-write');
   await play(page, [WALL]);
   await page.locator('#cursor').press('Home');
@@ -105,7 +105,9 @@ test('a step back before the reader’s turn keeps the moves, and leads back to 
   await expect(verdictOf(page)).toContainText('1 move so far');
 });
 
-test('an exercise offers only its tools, and refuses others', async ({ page }) => {
+test('an exercise offers only its tools, and refuses others', { tag: '@nightly' }, async ({
+  page,
+}) => {
   await open(page, '?speed=10#scenario=missed-split');
   await expect(button(page, 'Time out n2')).toHaveCount(0);
   await button(page, 'Crash n1').click();
@@ -149,7 +151,7 @@ test('an unmet goal shows why, and a solution is judged again from its link', {
   await expect(checks).toHaveText(results);
 });
 
-test('an outage leads back to its moment', async ({ page }) => {
+test('an outage leads back to its moment', { tag: '@nightly' }, async ({ page }) => {
   await open(page, '?speed=100#scenario=challenge-upgrade');
   await button(page, 'Crash n1').click();
   await expect(page.getByTestId('checks')).toContainText('Keys 1–100 could not be written');
@@ -165,9 +167,9 @@ test('an outage leads back to its moment', async ({ page }) => {
 test('the cluster says who can win, and plays how an entry is lost', async ({ page }) => {
   await open(page, '?speed=10#scenario=classroom');
   for (const [name, told] of Object.entries({
-    'Build a wall between n4 and n5': /wall|no leader/,
+    'Build a wall between n4 and n5': /wall|no leader/i,
     'Write 10': 'has written 10',
-    'Build a wall between n2 and n3': /wall|no leader/,
+    'Build a wall between n2 and n3': /wall|no leader/i,
     'Write 20': 'Only 2 of 5',
   })) {
     await button(page, name).click();

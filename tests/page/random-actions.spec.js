@@ -1,6 +1,6 @@
 // Random clicks and drags, also during moves, crashes and rewinds, cause no error, and the main button always answers.
 
-import { button, expect, open, test } from './scope.js';
+import { expect, open, test } from './scope.js';
 
 /** @import { Page } from '@playwright/test' */
 
@@ -65,6 +65,8 @@ async function act(page, seed, count) {
         .locator('#headline, #next, #problem:visible, dialog[open] h2')
         .allTextContents()),
     ];
+    // That would leave the exercise.
+    if ((await next.textContent())?.startsWith('Skip')) return;
     const before = await shown();
     await next.dispatchEvent('click');
     await expect.poll(shown).not.toEqual(before);
@@ -98,7 +100,7 @@ async function act(page, seed, count) {
     expect(await page.locator('#problem').textContent()).not.toMatch(
       /undefined|null|Error|not a function/,
     );
-    if (done % ACTIONS_A_RUN === 0) await button(page, 'Reset').dispatchEvent('click');
+    if (done % ACTIONS_A_RUN === 0) await page.locator('#reset').dispatchEvent('click');
   }
 }
 

@@ -100,9 +100,9 @@ test(
     await button(page, 'Play').waitFor();
     const finished = await screenOf(page);
     await page.getByRole('link', { name: /^Your turn/ }).click();
-    await button(page, 'Test my cluster').waitFor();
+    await page.getByTestId('checks').waitFor();
     await page.reload();
-    await button(page, 'Test my cluster').waitFor();
+    await page.getByTestId('checks').waitFor();
     await page.goBack();
     await expectScreen(page, finished);
   },
