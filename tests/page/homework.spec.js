@@ -96,5 +96,5 @@ test('a reader checks their answers to the sheet of the course', { tag: '@nightl
   for (const name of ['n2', 'n5']) await page.getByRole('checkbox', { name }).check();
   await button(page, 'Check my answers').click();
   await expect(page.locator('#marking [role=status]')).toHaveText('You have 1 of 10 points.');
-  await expect(page.locator('#marking li').nth(4)).toContainText('Right.');
+  await expect(page.locator('#marking li').nth(4)).toContainText(/^Right.*n3 has no entry 4/);
 });

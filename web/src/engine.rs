@@ -190,7 +190,8 @@ shardscope_engine::declare_calls! {
 
         /// The file of the run's lesson.
         fn lessonFile(&mut self) -> String {
-            Scenario::of(self.simulation().options()).map(|it| it.shared_text().into()).unwrap_or_default()
+            let Options { scenario, lesson, .. } = self.simulation().options();
+            CourseUnit::of_run(scenario).and_then(CourseUnit::text).map_or_else(|| lesson.clone(), Into::into)
         }
 
         /// Plays the run's lesson; `null` if it has no article. The caller restores the memory afterwards.
