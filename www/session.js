@@ -10,7 +10,7 @@ import { selectionFor } from './selection.js';
 import { NEWEST_CAPTION } from './state.js';
 import { ownCutOf } from './view/cut.js';
 import { headlineOf } from './view/headline.js';
-import { endOfPlayNs } from './view/lesson.js';
+import { endOfPlayNs, isOfCourse } from './view/lesson.js';
 import { continuationOf } from './view/next-action.js';
 
 /** @import { Caller } from './engine/client.js' */
@@ -160,10 +160,9 @@ export class Session {
    * @param {string} [seed]
    */
   startLessonRun(run, atNs, attempt = '', seed = this.store.state.view?.seed ?? '') {
-    const { startOptions: last, article, units } = this.store.state;
-    const isBuiltIn = units.some(({ name }) => name === article?.runs[0]);
+    const { startOptions: last, article } = this.store.state;
     const named = { scenario: article?.runs[run] ?? '', shards: 0, script: '' };
-    const how = { startOptions: isBuiltIn ? named : last };
+    const how = { startOptions: isOfCourse(this.store.state) ? named : last };
     return this.#orShowProblem(this.#replaceRun(how, 'startLessonRun', run, atNs, attempt, seed));
   }
 

@@ -112,7 +112,7 @@ export class Address {
   }
 }
 
-const pageAddress = () => location.href.split(/[?#]/, 1).join();
+export const pageAddress = () => location.href.split(/[?#]/, 1).join();
 
 /**
  * Changes whenever a link would.

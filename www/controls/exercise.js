@@ -2,6 +2,7 @@
 
 import { byId } from '../dom.js';
 import { sentenceOf } from '../format.js';
+import { goalOf } from '../view/lesson.js';
 import { judge, momentKeyOf } from './judging.js';
 
 /** @import { Session } from '../session.js' */
@@ -14,7 +15,7 @@ import { judge, momentKeyOf } from './judging.js';
  */
 export function turnOf({ article, commentary }) {
   const { run, isTurn } = commentary?.lesson ?? {};
-  return isTurn && article ? article.sections.findIndex((it) => it.run === run && it.goal) : -1;
+  return isTurn ? goalOf(article, run) : -1;
 }
 
 export class Exercise {

@@ -3,6 +3,8 @@
 
 import { copy } from '../clipboard.js';
 import { remember, remembered } from '../memory.js';
+import { goalOf, isOfCourse } from '../view/lesson.js';
+import { pageAddress } from './address.js';
 import { turnOf } from './exercise.js';
 import { save } from './files.js';
 import { HAND_IN, pack } from './links.js';
@@ -146,9 +148,7 @@ export class Homework {
   attemptIn(run) {
     const { article } = this.store.state;
     if (!article || !this.hasBegun) return '';
-    const task = tasksOf(article).findIndex(
-      (i) => article.sections[i]?.run === run && article.sections[i].goal,
-    );
+    const task = tasksOf(article).indexOf(goalOf(article, run));
     return this.tasks.work[task] ?? '';
   }
 
@@ -167,9 +167,8 @@ export class Homework {
   }
 
   async linkForStudents() {
-    const { article, units } = this.store.state;
-    const name = article?.runs[0];
-    if (units.some((it) => it.name === name)) return `${pageAddress()}#scenario=${name}`;
+    const { state } = this.store;
+    if (isOfCourse(state)) return `${pageAddress()}#scenario=${state.article?.runs[0]}`;
     return pageAddress() + (await scriptHash(this.session, await this.session.query('lessonFile')));
   }
 
@@ -179,5 +178,3 @@ export class Homework {
     this.store.set({ notice: this.uncopied ? 'Copy the link from its field' : 'Link copied' });
   }
 }
-
-const pageAddress = () => location.href.split(/[?#]/, 1).join();

@@ -4,7 +4,7 @@
 import { byId } from '../dom.js';
 import { html, nothing, render } from '../vendor/lit-html.js';
 import { ENDING, FIRST_VIEW, headlineOf } from '../view/headline.js';
-import { placeOf, showsText } from '../view/lesson.js';
+import { goalOf, placeOf, showsText } from '../view/lesson.js';
 import { isClassroom, nextUnitOf } from '../view/next-action.js';
 
 /** @import { Session } from '../session.js' */
@@ -93,8 +93,7 @@ export class LessonLine {
   /** @param {State} state */
   #drawTry({ commentary, article }) {
     const { lesson, hasClassroomTools } = commentary ?? {};
-    const isTask =
-      article?.homework || article?.sections.some((it) => it.run === lesson?.run && it.goal);
+    const isTask = article?.homework || goalOf(article, lesson?.run) >= 0;
     if (lesson?.isTurn || (isTask && lesson?.isFollowed)) return nothing;
     if (!lesson || (lesson.isFollowed && !hasClassroomTools)) return nothing;
     return lesson.isFollowed

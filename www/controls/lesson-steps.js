@@ -1,7 +1,7 @@
 // Moves through a lesson: to a section, to another run, and past a question.
 
 import { byId } from '../dom.js';
-import { foldOf, isAsking, placeOf, showsText, stepOf } from '../view/lesson.js';
+import { foldOf, goalOf, isAsking, placeOf, showsText, stepOf } from '../view/lesson.js';
 
 /** @import { Session } from '../session.js' */
 /** @import { Store } from '../state.js' */
@@ -91,7 +91,7 @@ export class LessonSteps {
     const target = stops?.findLast(({ i }) => i <= index) ?? stops?.[0];
     if (!target) return;
     const shown = commentary?.lesson?.run;
-    const hasGoal = article?.sections.some((it) => it.run === shown && it.goal);
+    const hasGoal = goalOf(article, shown) >= 0;
     // A click on the text must not drop the reader's moves.
     if (hasGoal && target.run === shown && !saved?.isUnchanged)
       return void (commentary?.lesson?.isTurn || (await session.seek(store.state.headNs)));

@@ -8,6 +8,7 @@ import { ReplayWorkers, WORKERS } from '../engine/replays.js';
 import { sentenceOf } from '../format.js';
 import { readText } from '../text-file.js';
 import { html, nothing, render } from '../vendor/lit-html.js';
+import { isOfCourse } from '../view/lesson.js';
 import { save } from './files.js';
 import { HAND_IN, unpack } from './links.js';
 
@@ -82,8 +83,8 @@ export class Marking {
 
   /** Whether the page shows a homework of the course. */
   get isBuiltIn() {
-    const { article, units } = this.store.state;
-    return Boolean(article?.homework) && units.some(({ name }) => name === article?.runs[0]);
+    const { state } = this.store;
+    return Boolean(state.article?.homework) && isOfCourse(state);
   }
 
   /** @param {NamedText} file */

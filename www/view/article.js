@@ -8,7 +8,7 @@ import { guard, html, nothing, render } from '../vendor/lit-html.js';
 import { drawDeviation } from './deviations.js';
 import { drawDetour, drawGoal, drawScore } from './goal.js';
 import { drawHandIn, drawLogs, drawName, drawProgress, drawTask } from './homework.js';
-import { askedOf, foldOf, isAsking, isBuilding, placeOf, showsText } from './lesson.js';
+import { askedOf, foldOf, goalOf, isAsking, isBuilding, placeOf, showsText } from './lesson.js';
 import { drawProse } from './prose.js';
 
 /** @import { LessonSteps } from '../controls/lesson-steps.js' */
@@ -114,7 +114,7 @@ export class ArticleView {
       const isClosed = article.homework && i > 0 && section.run !== run;
       const isFirst = sections.findIndex((it) => it.run === section.run && it.stop) === i;
       // The text after a goal may give its solution away.
-      const goalAt = sections.findIndex((it) => it.run === section.run && it.goal);
+      const goalAt = goalOf(state.article, section.run);
       const isRevealed = turn === goalAt && (state.verdict?.isSolved || state.detour);
       if ((isClosed && !isFirst) || (goalAt >= 0 && i > goalAt && !isRevealed)) return nothing;
       const show = (/** @type {Event} */ { target }) => {

@@ -107,3 +107,18 @@ export function stretchOf({ article, commentary, view }) {
   }
   return null;
 }
+
+/**
+ * The section that has the goal of a run; -1 if the run has no goal.
+ * @param {State['article']} article
+ * @param {number | undefined} run
+ */
+export const goalOf = (article, run) =>
+  article?.sections.findIndex((it) => it.run === run && it.goal) ?? -1;
+
+/**
+ * Whether the open lesson is a unit of the course, and not somebody's own file.
+ * @param {State} state
+ */
+export const isOfCourse = ({ article, units }) =>
+  units.some(({ name }) => name === article?.runs[0]);

@@ -5,7 +5,7 @@ import { hasFilm, isOwnApplication } from '../engine/embedded.js';
 import { span } from '../format.js';
 import { nextPhaseOf, ownCutOf } from './cut.js';
 import { headlineOf, lacksQuorum } from './headline.js';
-import { isAsking, placeOf, stepOf } from './lesson.js';
+import { goalOf, isAsking, placeOf, stepOf } from './lesson.js';
 import { remediesFor } from './remedy.js';
 
 /** @import { Command, State, View } from '../types.d.ts' */
@@ -174,7 +174,7 @@ function inLesson(state) {
   const { article, commentary, playing } = state;
   const next = article?.sections[stepOf(state, 1)];
   const { run } = commentary?.lesson ?? {};
-  if (next?.run !== run && article?.sections.some((it) => it.run === run && it.goal))
+  if (next?.run !== run && goalOf(article, run) >= 0)
     return { label: 'Back to your turn', about: '', busy: false, resumes: true };
   if (!article || !next) return toNextUnit(state);
   const step = { label: 'Next', about: '', busy: false, steps: true };
