@@ -20,8 +20,8 @@ const TURN_MAX_NS: u64 = 300_000_000_000;
 const COMMANDS_MAX: usize = 500;
 /// With the rule, the last request may take longer than it did without.
 const ANSWER_NS: u64 = 3_000_000_000;
-/// No opening or solution waits this long for an event.
-const WAIT_MAX: Duration = Duration::from_secs(30);
+/// No script of a lesson waits this long for an event.
+pub(crate) const WAIT_MAX: Duration = Duration::from_secs(30);
 
 /// What a run says about some claims, or about its goals.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]

@@ -156,7 +156,7 @@ impl Homework {
         }
     }
 
-    /// Sorts rows by name, notes those that share one, and puts the head first. Also returns the table as a CSV file.
+    /// Returns the table of marks, as rows and as a CSV file. Rows are sorted by name, and a repeated name gets a note.
     #[must_use]
     pub fn table(&self, mut rows: Vec<Marks>) -> (Vec<Marks>, String) {
         let key = |row: &Marks| row.0[0].to_lowercase().split_whitespace().collect::<String>();

@@ -1,16 +1,8 @@
 //! The `expect` lines of a script.
 
-use std::time::Duration;
+use shardscope_sim::{Options, ScriptFile, SeekTarget, Session, StopConditions};
 
-use shardscope_sim::{Options, ScriptFile, SeekTarget, Session, Simulation, StopConditions};
-
-fn run(text: &str) -> Result<Simulation, String> {
-    let file = ScriptFile::parse(text).map_err(|it| it.to_string())?;
-    let options = file.options_from(&Options::default()).map_err(|it| it.to_string())?;
-    let mut run = Simulation::new(&options).expect("the options are valid");
-    file.script.run(&mut run, Duration::from_secs(10)).map_err(|it| it.to_string())?;
-    Ok(run)
-}
+use crate::given::try_run;
 
 const START: &str = "hold_timers\nafter 100 ms write 3 10\nafter 100 ms crash n3\nwrite 3 20\nafter 100 ms read 3\nwait 50 ms";
 
@@ -34,15 +26,15 @@ fn a_false_claim_fails_the_run_and_says_what_is_the_case() {
         ("at most 1 shard and at least 3 voters", "at least 4 voters", "voters is 3"),
         ("writable and no outage", "writable and healthy", "n3 is down"),
     ] {
-        assert_eq!(run(&format!("{START}\nexpect {right}")).err(), None);
-        let error = run(&format!("{START}\nExpect {wrong} # a note")).err().expect(wrong);
+        assert_eq!(try_run(&format!("{START}\nexpect {right}")).err(), None);
+        let error = try_run(&format!("{START}\nExpect {wrong} # a note")).err().expect(wrong);
         assert!(error.starts_with("line 7: ") && error.contains(instead), "{error}");
     }
 }
 
 #[test]
 fn held_timers_do_not_decide_whether_a_crash_is_survived() {
-    assert_eq!(run("hold_timers\nafter 100 ms expect survives the crash of n1").err(), None);
+    assert_eq!(try_run("hold_timers\nafter 100 ms expect survives the crash of n1").err(), None);
 }
 
 #[test]
@@ -51,13 +43,16 @@ fn a_claim_can_wait_and_changes_nothing() {
     let expecting = plain
         .replace("when", "expect rate above 100 and not leader n1\nwhen")
         .replace("wait 4 s", "after 4 s expect 1 leader");
-    assert_eq!(run(&expecting).expect("it holds").digest(), run(plain).expect("it runs").digest());
+    assert_eq!(
+        try_run(&expecting).expect("it holds").digest(),
+        try_run(plain).expect("it runs").digest()
+    );
 }
 
 #[test]
 fn neither_a_claim_nor_its_opposite_holds_where_the_search_does_not_work() {
     for claim in ["n2 can win", "not n2 can win"] {
-        let error = run(&format!("load on\nexpect {claim}")).err().expect(claim);
+        let error = try_run(&format!("load on\nexpect {claim}")).err().expect(claim);
         assert!(error.contains("one shard and no load"), "{error}");
     }
 }
@@ -65,7 +60,7 @@ fn neither_a_claim_nor_its_opposite_holds_where_the_search_does_not_work() {
 #[test]
 fn a_mistake_in_a_claim_is_refused_before_anything_runs() {
     for (claim, reason) in [("", "needs a claim"), ("n9 can win", "no n9"), ("luck", "no claim")] {
-        let error = run(&format!("restart n1\nexpect {claim}")).err().expect(claim);
+        let error = try_run(&format!("restart n1\nexpect {claim}")).err().expect(claim);
         assert!(error.starts_with("line 2: ") && error.contains(reason), "{error}");
     }
 }

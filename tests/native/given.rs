@@ -13,7 +13,7 @@ const FIGURES: [&str; 3] = [
     include_str!("../../examples/paper/figure-8.txt"),
 ];
 
-fn try_run(text: &str) -> Result<Simulation, String> {
+pub(crate) fn try_run(text: &str) -> Result<Simulation, String> {
     let file = ScriptFile::parse(text).map_err(|it| it.to_string())?;
     let options = file.options_from(&Options::default()).map_err(|it| it.to_string())?;
     let mut run = Simulation::new(&options).expect("the options are valid");

@@ -126,7 +126,7 @@ impl Model {
         let allows_second = |(leader, mut first): (usize, Self)| {
             let Server { log, term, .. } = &mut first.servers[leader];
             log.push(*term);
-            // Each server gets any number of entries, whatever the others get.
+            // Each server receives any number of entries, independently of the others.
             let states_of = |server: usize| -> Vec<Server> {
                 let after = |entries| {
                     let mut next = first.clone();

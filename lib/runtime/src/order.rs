@@ -25,7 +25,7 @@ impl<T> Order<T> for [T] {
     }
 }
 
-/// Builds a B-tree by insertions, because `collect` would bring a sort of its own.
+/// Builds a B-tree by inserting each item. `collect` would add a sorting routine to the WebAssembly module.
 pub fn inserted<T, Tree: Default + Extend<T>>(items: impl Iterator<Item = T>) -> Tree {
     let mut tree = Tree::default();
     tree.extend(items);

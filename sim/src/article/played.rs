@@ -5,7 +5,7 @@ use std::time::Duration;
 use super::{ArticleGoal, ArticleQuestion, ArticleSection, ArticleStop, ArticleTask};
 use crate::command::Command;
 use crate::error::{Error, ScriptError};
-use crate::exercise::moves_of;
+use crate::exercise::{WAIT_MAX, moves_of};
 use crate::lesson::{
     Case, Cue, Facts, Finding, Goal, Known, Prose, Query, Question, Section, Stop, Words,
 };
@@ -17,8 +17,6 @@ use crate::simulation::{Budget, Futures, Simulation};
 use shardscope_core::order::Order as _;
 use shardscope_engine::cluster::TimedCommand;
 
-/// No lesson waits this long for an event.
-const WAIT_MAX: Duration = Duration::from_secs(30);
 /// A stop may come after the last command. This is enough for several elections.
 const AFTER_SCRIPT: Duration = Duration::from_secs(10);
 /// By this time after its last stop, a script has ended.

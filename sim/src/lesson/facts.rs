@@ -68,7 +68,7 @@ impl Facts {
         self.events.push((name, node));
     }
 
-    /// Lets the events begin anew, after a stop.
+    /// Clears the recorded events after a stop.
     pub(crate) fn forget_events(&mut self) {
         (self.events, self.stale_read) = (Vec::new(), None);
     }

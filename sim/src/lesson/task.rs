@@ -153,7 +153,7 @@ fn check_items(items: &[Item]) -> Result<(), ScriptError> {
     without_claim.map_or(Ok(()), |it| Err(at(it.line)(format!("a claim is missing; {ITEMS}"))))
 }
 
-/// Adds a line to a script, after as many empty ones as it takes to have this number.
+/// Appends `text` to a script, padded with empty lines so that it is on line number `line`.
 pub(super) fn put_line(script: &mut String, line: u32, text: &str) {
     let missing = (line as usize - 1).saturating_sub(script.matches('\n').count());
     *script += &"\n".repeat(missing);

@@ -166,7 +166,7 @@ impl Narrator {
         self.told.iter().filter(|told| told.is_story()).map(picture).collect()
     }
 
-    /// The stops of the outline, and the facts of those that the run has reached.
+    /// Returns the lesson's stops, with the facts recorded at each stop that the run has reached.
     pub(crate) fn known(&self) -> Option<Known<'_>> {
         self.outline.as_ref().or(self.turn.as_ref().map(|it| &it.1)).map(Outline::known)
     }

@@ -3,7 +3,8 @@
 use std::fmt;
 
 use shardscope_core::id::NodeId;
-use shardscope_engine::words::list;
+
+use crate::lesson::names;
 
 /// A bit for each node. A page shows far fewer than 32.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -60,6 +61,6 @@ impl FromIterator<NodeId> for Nodes {
 
 impl fmt::Display for Nodes {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&list(&self.iter().map(|node| node.to_string()).collect::<Vec<_>>(), "and"))
+        f.write_str(&names(&self.iter().collect::<Vec<_>>()))
     }
 }

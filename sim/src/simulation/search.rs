@@ -144,7 +144,7 @@ impl Futures<'_> {
 
     /// The script of a plan that succeeds, and its number of commands.
     fn try_plan(&mut self, plan: &Plan) -> Option<(String, usize)> {
-        let Plan { preparation, cleaner, candidate, entry } = plan.clone();
+        let Plan { preparation, cleaner, candidate, entry } = plan;
         let (first, (index, term)) = (cleaner.map_or(0, |it| it.0), entry.unwrap_or_default());
         let name = format!("{} {first} {candidate} {index} {term}", preparation.join(";"));
         let plan = plan.clone();
@@ -169,7 +169,7 @@ impl Plan {
             return false;
         }
         let Some((index, term)) = self.entry else { return true };
-        // Once the winner has committed an entry of its own, every later leader has its log.
+        // Once the winner has committed an entry of its term, every later leader has its log.
         let has_committed = |it: &StoredLog| it.commit == it.purged + it.terms.len() as u64;
         let log = (0..REPAIR_WAITS_MAX).find_map(|_| {
             run.follow(&run.pause(10), script);
@@ -281,7 +281,7 @@ impl Simulation {
         })
     }
 
-    /// Elects a leader that delivers to each holder of an entry only what it takes to delete a conflict, and then crashes it.
+    /// Elects `leader`, lets it delete the conflicting entry from the nodes that have it, and then crashes it.
     fn clean(&mut self, leader: NodeId, (index, term): (u64, u64), script: &mut String) -> bool {
         let mut logs = StoredLog::all(&self.cluster);
         let Some(own) = logs.extract_if(.., |it| it.node == leader).next() else { return false };

@@ -1,4 +1,4 @@
-//! The logs of the first shard, on nodes that run and on those that are down.
+//! The log of the first shard on each node, including nodes that are down.
 
 use serde::Serialize;
 
