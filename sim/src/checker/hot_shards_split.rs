@@ -2,7 +2,8 @@
 //! than its threshold allows, placement splits that shard within a bound. It does not matter which replicas serve
 //! the reads, or whether the shard waits for a node that is down (tikv#15539; redpanda#5330).
 //!
-//! A shard with twice the threshold's load must be split within 15 s.
+//! A shard with twice the threshold's load must be split within 15 s, unless its hot spot moves too fast for any
+//! split to help.
 
 use std::time::Duration;
 
@@ -35,6 +36,8 @@ pub(crate) struct HotShardsSplit {
     /// The keys of the operations that have ended since `since`.
     keys: Vec<Key>,
     since: Time,
+    /// Those of the interval before.
+    earlier_keys: Vec<Key>,
     /// The shards that are far above the threshold, each with its last key.
     hot: ConditionTimers<(ShardId, Key)>,
 }
@@ -45,7 +48,7 @@ impl HotShardsSplit {
         let keys = Default::default();
         let since = Default::default();
         let hot = Default::default();
-        Self { splits, keys, since, hot }
+        Self { splits, keys, since, earlier_keys: Vec::new(), hot }
     }
 
     /// Whether the shard's load during `elapsed` is far above the threshold, and a split could divide it evenly.
@@ -60,7 +63,10 @@ impl HotShardsSplit {
             return false;
         };
         let left = keys.partition_point(|key| key < middle);
+        let mut earlier = self.earlier_keys.iter().filter(|key| shard.range.contains(**key));
         left.min(keys.len() - left) * 100 >= keys.len() * SIDE_PERCENT_MIN
+            && earlier.clone().any(|key| key < middle)
+            && earlier.any(|key| key >= middle)
     }
 }
 
@@ -100,7 +106,7 @@ impl Property for HotShardsSplit {
             let is_split = |s: &&ShardFact| s.shard == shard && s.range.last() < last;
             *compared += state.shards.iter().filter(is_split).count() as u64;
         }
-        self.keys.clear();
+        self.earlier_keys = std::mem::take(&mut self.keys);
         self.since = state.at;
         match self.hot.take_overdue(state.at, BOUND) {
             None => Ok(()),
