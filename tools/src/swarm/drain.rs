@@ -68,6 +68,13 @@ impl Runner {
         self.advance(self.now_ns() + RETURN_NS)
     }
 
+    /// The number of sites that have at least half of these voters.
+    fn fatal_sites(&self, voters: &[u16]) -> usize {
+        let sites = self.simulation.scene_details().sites;
+        let held = |nodes: &[u16]| nodes.iter().filter(|node| voters.contains(node)).count();
+        sites.iter().filter(|site| 2 * held(&site.nodes) >= voters.len()).count()
+    }
+
     /// Judges by the replicas on the nodes, not by placement's records.
     fn unfinished_drain(&self) -> Option<String> {
         if !self.simulation.has_recovered() {
@@ -86,8 +93,15 @@ impl Runner {
             held.find_map(|replica| {
                 let shard = view.shards.iter().find(|shard| shard.id == replica.shard)?;
                 let is_free = |id: &u16| !shard.voters.contains(id) && !shard.learners.contains(id);
-                let has_spare =
-                    view.nodes.iter().any(|other| serves(&other.id) && is_free(&other.id));
+                let is_as_good = |id: u16| {
+                    let after: Vec<_> =
+                        shard.voters.iter().map(|it| if it == node { id } else { *it }).collect();
+                    self.fatal_sites(&after) <= self.fatal_sites(&shard.voters)
+                };
+                let has_spare = view
+                    .nodes
+                    .iter()
+                    .any(|other| serves(&other.id) && is_free(&other.id) && is_as_good(other.id));
                 let could_hand_over =
                     shard.leader == Some(*node) && shard.voters.iter().any(serves);
                 (has_spare || could_hand_over)

@@ -14,7 +14,7 @@ pub struct Site {
     /// Its number in the option `sites`.
     number: u16,
     /// The ids of its nodes.
-    nodes: Vec<u16>,
+    pub nodes: Vec<u16>,
     /// The number of clients that are near it. They outlive its nodes, and no wall stops them.
     clients: usize,
     /// Their median latency in the last second; 0 without requests.
