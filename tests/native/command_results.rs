@@ -42,6 +42,16 @@ fn a_transfer_whose_target_cannot_win_is_cancelled() {
 }
 
 #[test]
+fn a_transfer_that_is_replaced_in_time_is_never_ordered() {
+    let run = assert_results(
+        "pause n1; transfer_leader shard_a n2; after 10 ms transfer_leader shard_a n3; resume n1; wait 2 s",
+        &["replaced", "done"],
+    );
+    let events = run.major_events_since(0);
+    assert_eq!(events.iter().filter(|it| it.kind.name() == "transfer_started").count(), 1);
+}
+
+#[test]
 fn a_transfer_that_placement_cannot_see_is_not_called_cancelled() {
     let hidden = "transfer_leader shard_a n2; when transfer_started cut_off n1 from=placement; \
                   cut_off n2 from=placement; cut_off n3 from=placement; wait 12 s";

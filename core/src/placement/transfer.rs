@@ -46,6 +46,7 @@ impl State {
 impl Placement {
     async fn order_transfer(&self, shard: ShardId, to: NodeId) -> RequestResult {
         let record_drop = || self.state().trace.record(EventKind::TransferDropped { shard, to });
+        let own = self.state().open_transfer(shard);
         let Some((leader, report)) = self.ask_leader(shard).await else {
             record_drop();
             return RequestResult::Cancelled(format!("no leader of {shard} answered"));
@@ -54,6 +55,10 @@ impl Placement {
             return RequestResult::Done;
         }
         self.wait_until_durable().await;
+        // A later request has replaced this one, and this order would falsify its result.
+        if self.state().open_transfer(shard) != own {
+            return RequestResult::Unknown;
+        }
         let step = PlacementStep::Transfer { to };
         self.state().record_step(shard, step.clone());
         let reply = match report.descriptor.member_on(to) {
