@@ -401,7 +401,7 @@ impl Incident {
             noticed_after_ns: states
                 .filter(|state| worst.is_none_or(|worst| worst.touches(state.first, state.last)))
                 .filter(|state| at_ns <= state.from_ns)
-                .find_map(|state| Some(state.campaign_ns? - at_ns)),
+                .find_map(|state| state.campaign_ns?.checked_sub(at_ns)),
             recovered_after_ns: last.map(|ns| ns.saturating_sub(at_ns)),
             outage_ns: worst.map(|outage| outage.lasted_ns(0)),
             elected,
