@@ -27,10 +27,10 @@ fn ms(ms: u64) -> Duration {
 }
 
 /// Properties that the four phases do not check. They concern lease reads, votes before a split, merges, wrong disks,
-/// sleeping shards, retries, changes that take longer, and stuck or distant nodes. All occur in swarm runs.
-const NOT_CHECKED: [&str; 16] = [
-    "S6", "S15", "S19", "S24", "S25", "S26", "S28", "T2", "T3", "T4", "T5", "T6", "T7", "T8", "T9",
-    "T10",
+/// sites, automatic splits, sleeping shards, retries, changes that take longer, and stuck or distant nodes. All occur in swarm runs.
+const NOT_CHECKED: [&str; 19] = [
+    "S6", "S15", "S19", "S24", "S25", "S26", "S28", "S29", "S31", "T2", "T3", "T4", "T5", "T6",
+    "T7", "T8", "T9", "T10", "T12",
 ];
 
 #[test]

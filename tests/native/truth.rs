@@ -256,7 +256,7 @@ fn an_outage_is_blamed_on_a_fault_that_can_have_caused_it() {
 #[test]
 fn a_shard_that_answers_nobody_is_not_called_writable() {
     let lossy =
-        |to| format!("lossy_link n1 {to} loss_permille=600 duplicate_permille=100 reorder_ns=5ms");
+        |to| format!("lossy_link n1 {to} loss_permille=800 duplicate_permille=100 reorder_ns=5ms");
     let script = format!("phase 1; {}; {}; wait 5 s", lossy("n2"), lossy("n3"));
     let mut views = (1..=20).map(|seed| run(&Options::seeded(seed), &script).view());
     let view = views.find(|view| view.shards[0].ops_per_second == 0);

@@ -128,4 +128,8 @@ cases! {
     GrowingMoveDropped, "fourth-voter", ["T4"];
     ResultForgotten, "refused-transfer", ["T11"];
     PassingWriteAnsweredEarly, "crash-behind-a-split", ["S16"];
+    SitesIgnored, "repair-in-sites", ["S29"];
+    SnapshotPreferredToLog, "two-splits", ["S30"];
+    MovingHotSpotSplit, "increasing-keys", ["S31"];
+    LostAppendAwaited, "restarted-follower", ["T12"];
 }

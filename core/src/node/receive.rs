@@ -12,7 +12,7 @@ use crate::message::{Message, OrderReply, PlacementOrder, Retry};
 use crate::network::{Envelope, ReplyTo};
 use crate::raft::frozen;
 use crate::raft::message::{RaftMessage, RaftReply, Rpc};
-use crate::replica::WakeReason;
+use crate::replica::{Replica, WakeReason};
 use crate::traffic::{Endpoint, MessageKind};
 
 /// How long the offer of a snapshot waits for its range to become free. The leader waits longer for the
@@ -156,10 +156,10 @@ impl Node {
         let deadline = context.runtime.now() + OFFER_TIMEOUT;
         while context.runtime.now() < deadline {
             let replica = self.replica(shard).filter(|replica| replica.address().replica == to);
-            let running = replica.filter(|replica| replica.raft().is_some());
-            if let Some(replica) =
-                running.filter(|_| self.find_overlap(shard, &range, &may_be_absorbed).is_none())
-            {
+            let busy = replica.as_ref().and_then(Replica::raft).map(|raft| raft.mark_busy());
+            if let Some(replica) = replica.filter(|_| {
+                busy.is_some() && self.find_overlap(shard, &range, &may_be_absorbed).is_none()
+            }) {
                 plant!(MessageToWrongShard => return self.misroute(&replica, envelope));
                 return replica.answer(envelope);
             }

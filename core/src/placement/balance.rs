@@ -4,10 +4,12 @@
 //! `balance-region`. Load comes first, then the number of leaders, which spreads those of idle shards,
 //! and then the number of replicas. No move undoes what comes first, so balancing terminates. It makes
 //! one move at a time, and moves load only if the improvement exceeds a tolerance. Once the nodes are
-//! balanced, it takes a greater difference to start again, so noise causes no moves.
+//! balanced, it takes a greater difference to start again, so noise causes no moves. No move lowers the number of sites
+//! whose loss a shard survives.
 
 use super::Layout;
 use super::health::{Allowed, Rights};
+use super::sites::Sites;
 use super::view::{ClusterView, ShardView};
 use crate::id::{NodeId, ShardId};
 use crate::order::Order as _;
@@ -60,6 +62,11 @@ pub(crate) enum Move {
 impl ShardPlacement {
     fn holds(&self, node: NodeId) -> bool {
         self.voters.contains(&node) || self.learners.contains(&node)
+    }
+
+    /// Whether `to` may get the voter that is on `from`.
+    fn may_move(&self, from: NodeId, to: NodeId, sites: &Sites) -> bool {
+        !self.holds(to) && sites.allow_move(&self.voters, from, to)
     }
 }
 
@@ -125,19 +132,20 @@ pub(super) fn best_move(view: &ClusterView, activity: Activity) -> Option<Move> 
             })
         };
     let shards: Vec<_> = view.shards.iter().filter_map(placement).collect();
-    next_move(&live, &|node| view.state(node).rights(), &shards, activity)
+    next_move(&live, &|node| view.state(node).rights(), &view.sites, &shards, activity)
 }
 
 /// All `nodes` are live.
 fn next_move(
     nodes: &[NodeId],
     rights: &dyn Fn(NodeId) -> Rights,
+    sites: &Sites,
     shards: &[ShardPlacement],
     activity: Activity,
 ) -> Option<Move> {
-    shift_leader((Measure::Load, activity), nodes, rights, shards)
-        .or_else(|| shift_leader((Measure::Leaders, activity), nodes, rights, shards))
-        .or_else(|| shift_replica(nodes, rights, shards))
+    shift_leader((Measure::Load, activity), nodes, rights, sites, shards)
+        .or_else(|| shift_leader((Measure::Leaders, activity), nodes, rights, sites, shards))
+        .or_else(|| shift_replica(nodes, rights, sites, shards))
 }
 
 /// Moves a leader away from the node with the most of `measure` that has a useful move: by a leadership
@@ -146,6 +154,7 @@ fn shift_leader(
     (measure, activity): (Measure, Activity),
     nodes: &[NodeId],
     rights: &dyn Fn(NodeId) -> Rights,
+    sites: &Sites,
     shards: &[ShardPlacement],
 ) -> Option<Move> {
     let (mut sums, counts) = (measure.sums(nodes, shards), counts(nodes, shards));
@@ -173,7 +182,7 @@ fn shift_leader(
                 let cost = (after, !votes, s.operations_per_second);
                 if votes {
                     moves.push((cost, Move::Leader { shard, from, to }));
-                } else if !s.holds(to) && held(to) <= held(from) {
+                } else if held(to) <= held(from) && s.may_move(from, to, sites) {
                     moves.push((cost, Move::Replica { shard, from, to }));
                 }
             }
@@ -182,28 +191,33 @@ fn shift_leader(
     })
 }
 
-/// Moves a follower from the node with the most replicas to the one with the fewest. Of several such nodes it relieves
-/// the busiest leader, because following takes capacity from its clients.
+/// Moves a follower from a node with many replicas to one with few, the most uneven pair first. Of several nodes with
+/// as many replicas, it relieves the busiest leader, because following takes capacity from its clients.
 fn shift_replica(
     nodes: &[NodeId],
     rights: &dyn Fn(NodeId) -> Rights,
+    sites: &Sites,
     shards: &[ShardPlacement],
 ) -> Option<Move> {
-    let counts = counts(nodes, shards);
-    let loads = Measure::Load.sums(nodes, shards);
+    let (mut counts, loads) = (counts(nodes, shards), Measure::Load.sums(nodes, shards));
     let busy = counts.iter().zip(loads).map(|((count, _), (load, node))| (*count, load, node));
-    let (most, _, from) = busy.max()?;
-    let &(fewest, to) =
-        counts.iter().filter(|(_, node)| rights(*node).gets_replicas == Allowed::Yes).min()?;
-    if most < fewest + 2 {
-        return None;
-    }
-    let movable = |s: &&ShardPlacement| {
-        s.movable && s.voters.contains(&from) && s.leader != from && !s.holds(to)
-    };
-    let least_loaded =
-        shards.iter().filter(movable).min_by_key(|s| (s.operations_per_second, s.shard));
-    least_loaded.map(|s| Move::Replica { shard: s.shard, from, to })
+    let mut busy: Vec<_> = busy.collect();
+    busy.order();
+    counts.retain(|(_, node)| rights(*node).gets_replicas == Allowed::Yes);
+    counts.order();
+    busy.iter().rev().find_map(|&(most, _, from)| {
+        counts.iter().take_while(|(fewer, _)| fewer + 2 <= most).find_map(|&(_, to)| {
+            let movable = |s: &&ShardPlacement| {
+                s.movable
+                    && s.voters.contains(&from)
+                    && s.leader != from
+                    && s.may_move(from, to, sites)
+            };
+            let least_loaded =
+                shards.iter().filter(movable).min_by_key(|s| (s.operations_per_second, s.shard));
+            least_loaded.map(|s| Move::Replica { shard: s.shard, from, to })
+        })
+    })
 }
 
 #[cfg(test)]
@@ -258,7 +272,9 @@ mod tests {
     /// Makes moves until the nodes are balanced. Returns their number.
     fn balance(nodes: &[NodeId], shards: &mut [ShardPlacement]) -> usize {
         for moves in 0..500 {
-            let Some(chosen) = next_move(nodes, &healthy, shards, Activity::Moving) else {
+            let Some(chosen) =
+                next_move(nodes, &healthy, &Sites::default(), shards, Activity::Moving)
+            else {
                 return moves;
             };
             execute_move(shards, chosen);
@@ -287,7 +303,7 @@ mod tests {
         ];
         for (rows, n) in cases.into_iter().zip([5, 3, 5, 3]) {
             assert_eq!(
-                next_move(&nodes(n), &healthy, &table(rows), Activity::Moving),
+                next_move(&nodes(n), &healthy, &Sites::default(), &table(rows), Activity::Moving),
                 None,
                 "{rows:?}"
             );
@@ -297,7 +313,7 @@ mod tests {
     #[test]
     fn a_leadership_transfer_is_preferred_to_moving_data() {
         let shards = table(&[(&[1, 2, 3], 90), (&[1, 2, 3], 60)]);
-        let chosen = next_move(&nodes(3), &healthy, &shards, Activity::Moving);
+        let chosen = next_move(&nodes(3), &healthy, &Sites::default(), &shards, Activity::Moving);
         let to = NodeId(2);
         assert_eq!(chosen, Some(Move::Leader { shard: ShardId(2), from: NodeId(1), to }));
     }
@@ -307,7 +323,7 @@ mod tests {
         let mut shards = table(&[(&[1, 2, 3], 90), (&[1, 2, 3], 60), (&[1, 2, 3], 50)]);
         shards[1].movable = false;
         let (from, to) = (NodeId(1), NodeId(2));
-        let chosen = next_move(&nodes(3), &healthy, &shards, Activity::Moving);
+        let chosen = next_move(&nodes(3), &healthy, &Sites::default(), &shards, Activity::Moving);
         assert_eq!(chosen, Some(Move::Leader { shard: ShardId(1), from, to }));
     }
 
@@ -315,7 +331,7 @@ mod tests {
     fn a_small_difference_does_not_end_the_rest() {
         let next = |other, activity| {
             let shards = table(&[(&[1, 2], 12), (&[1, 2], 40), (&[1, 2], 50), (&[2, 1], other)]);
-            next_move(&nodes(2), &healthy, &shards, activity)
+            next_move(&nodes(2), &healthy, &Sites::default(), &shards, activity)
         };
         assert!(next(85, Activity::Moving).is_some());
         assert_eq!(next(85, Activity::AtRest), None);

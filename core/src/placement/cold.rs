@@ -7,7 +7,7 @@
 //! * During that time, every shard had a leader, and clients were not held up (`demand.rs`).
 //! * They have at most [`SMALL_KEYS_MAX`] keys together, and at most half of the keys at which a shard is split.
 //! * They have equal numbers of voters and of learners. Their nodes may differ, so a merge can undo a move of the right
-//!   shard.
+//!   shard. But the left shard, whose nodes get all keys, survives the loss of as many sites as the right one.
 //! * Their nodes may get replicas (`health.rs`).
 
 use super::Layout;
@@ -28,8 +28,11 @@ pub(super) fn pairs(view: &ClusterView) -> Vec<[&Descriptor; 2]> {
     };
     let mut due: Vec<_> = view.shards.iter().filter(is_due).map(|it| &*it.descriptor).collect();
     due.order_by_key(|shard| shard.range.start);
+    let survived = |shard| view.sites.survived(&Layout::of(shard).voters, &[]);
     let runs = due.chunk_by(|left, right| {
-        left.range.end == right.range.start && replica_counts(left) == replica_counts(right)
+        left.range.end == right.range.start
+            && replica_counts(left) == replica_counts(right)
+            && survived(left) >= survived(right)
     });
     runs.flat_map(|run| run.as_chunks().0)
         .copied()

@@ -59,6 +59,9 @@ impl State {
                 leaders: shards().filter(|it| it.leader == Some(node)).count(),
                 replicas: shards().count(),
                 without_spare: shards().filter(lacks_spare).count(),
+                is_held_by_sites: shards()
+                    .filter(lacks_spare)
+                    .any(|shard| repair::candidates(&view, shard, node).next().is_some()),
                 is_complete: shards().next().is_none()
                     && drains.released.contains(&node)
                     && self.is_release_recorded(node),

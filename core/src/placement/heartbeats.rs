@@ -150,11 +150,11 @@ impl State {
         self.record_min_replica_id(node, beat.min_replica_id);
         self.work.load.record_followers(node, &beat.follows, self.now());
         let mut wishes = Vec::new();
-        for led @ LedShard { descriptor, term, load, silent } in &beat.leads {
+        for led @ LedShard { descriptor, term, silent, .. } in &beat.leads {
             if self.update_shard(descriptor, node, *term) {
                 self.health.record_report(descriptor, silent, self.now());
                 self.update_driver(descriptor.shard, DriverHandle::report_leader);
-                wishes.extend(self.work.load.record(descriptor, load, &self.policy, self.now()));
+                wishes.extend(self.record_load(led));
                 self.check_size(node, led);
             }
         }

@@ -8,15 +8,16 @@ use super::OperatorRequest;
 use super::balance::{Activity, Move};
 use super::demand::Demand;
 use super::health::Evidence;
-use super::hot::{AutoSplit, HotStreak, best_split_key};
+use super::hot::{Advice, AutoSplit, HotStreak};
 use super::large::SizeCheck;
 use super::leaders::UNREPORTED_MAX;
 use super::policy::Policy;
 use super::schedule::{SplitCause, SplitWish};
 use super::state::State;
+use crate::event::{EventKind, HOT_SPOT_MOVES};
 use crate::id::{NodeId, ShardId};
 use crate::key::{Descriptor, Key, KeyRange};
-use crate::message::{SAMPLES_MAX, ShardLoad};
+use crate::message::{LedShard, SAMPLES_MAX, ShardLoad};
 use crate::runtime::Time;
 
 /// Minimum time between a change by placement and the next balancing move: two heartbeat intervals,
@@ -78,7 +79,7 @@ impl LoadTracker {
     }
 
     pub(super) fn record_proposal(&mut self, shard: ShardId, key: Key) {
-        self.shards.entry(shard).or_default().proposed = Some(key);
+        self.shards.entry(shard).or_default().advice = Some(Advice::SplitAt(key));
     }
 
     pub(super) fn size_check(&mut self, shard: ShardId) -> Option<&mut SizeCheck> {
@@ -107,7 +108,8 @@ struct ShardLoadTracker {
     latest: u32,
     size_check: SizeCheck,
     futile_freezes: u32,
-    proposed: Option<Key>,
+    /// What placement has announced since the shard became hot.
+    advice: Option<Advice>,
     /// The times of the first and the last of the consecutive reports in which the shard was cold.
     cold: Option<(Time, Time)>,
     /// The last report of each follower, and when it arrived.
@@ -155,14 +157,14 @@ impl LoadTracker {
         }
     }
 
-    /// Records a shard's load. Returns a split if the shard is hot.
+    /// Records a shard's load. If the shard is hot, returns that load and any advice that is new.
     pub(super) fn record(
         &mut self,
         descriptor: &Descriptor,
         load: &ShardLoad,
         &Policy { auto_split, hot_operations_per_second, .. }: &Policy,
         now: Time,
-    ) -> Option<SplitWish> {
+    ) -> Option<(u32, Advice)> {
         let (shard, version) = (descriptor.shard, descriptor.epoch.version);
         let entry = self.shards.entry(shard).or_default();
         if version < entry.version {
@@ -180,14 +182,17 @@ impl LoadTracker {
         let is_cold = entry.average.get() <= hot_operations_per_second / COLD_PART
             && load.operations_per_second <= hot_operations_per_second / 2;
         entry.cold = is_cold.then(|| (entry.cold.map_or(now, |(first, _)| first), now));
-        let samples = entry.streak.add(load, hot_operations_per_second);
-        if !entry.streak.is_hot() {
-            entry.proposed = None;
+        if !entry.streak.add(load, hot_operations_per_second) || auto_split == AutoSplit::Off {
+            entry.advice = None;
+            return None;
         }
-        let samples =
-            samples.filter(|_| auto_split != AutoSplit::Off && entry.proposed.is_none())?;
-        let cause = SplitCause::Hot { operations_per_second: load.operations_per_second };
-        Some(SplitWish { shard, key: best_split_key(&descriptor.range, &samples)?, cause })
+        let advice = entry.streak.advice(&descriptor.range)?;
+        let is_new = match advice {
+            // The scheduler records it, unless the shard is busy with another change.
+            Advice::SplitAt(_) => !matches!(entry.advice, Some(Advice::SplitAt(_))),
+            Advice::HotSpotMoves => entry.advice.replace(advice) != Some(advice),
+        };
+        is_new.then_some((load.operations_per_second, advice))
     }
 }
 
@@ -236,13 +241,24 @@ impl State {
         Some(if is_at_rest { Activity::AtRest } else { Activity::Moving })
     }
 
-    /// The suggested splits of hot shards, one sentence each, if placement may not split by itself.
+    /// Records the load of a shard that its leader has reported. Returns a split if the shard needs one.
+    pub(super) fn record_load(&mut self, led: &LedShard) -> Option<SplitWish> {
+        let (shard, now) = (led.descriptor.shard, self.now());
+        let (operations_per_second, advice) =
+            self.work.load.record(&led.descriptor, &led.load, &self.policy, now)?;
+        let Advice::SplitAt(key) = advice else {
+            self.trace.record(EventKind::HotSpotMoves { shard, operations_per_second });
+            return None;
+        };
+        Some(SplitWish { shard, key, cause: SplitCause::Hot { operations_per_second } })
+    }
+
+    /// A sentence about each hot shard that placement does not split by itself.
     pub(super) fn proposals(&self) -> Vec<String> {
-        if self.policy.auto_split != AutoSplit::Propose {
-            return Vec::new();
-        }
-        let proposal = |(shard, entry): (&ShardId, &ShardLoadTracker)| {
-            entry.proposed.map(|key| format!("{shard} is hot: a split at {key} would balance it"))
+        let proposal = |(shard, entry): (&ShardId, &ShardLoadTracker)| match entry.advice? {
+            Advice::SplitAt(key) => (self.policy.auto_split == AutoSplit::Propose)
+                .then(|| format!("{shard} is hot: a split at {key} would balance it")),
+            Advice::HotSpotMoves => Some(format!("{shard} is hot: {HOT_SPOT_MOVES}")),
         };
         self.work.load.shards.iter().filter_map(proposal).collect()
     }

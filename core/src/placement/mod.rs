@@ -17,6 +17,7 @@
 // cold        merges small, cold neighbours
 // balance     spreads leaders and replicas over the nodes
 // leaders     moves leaderships away from unreachable and draining nodes
+// sites       counts the sites whose loss a layout survives, which no proposal may lower
 // plan        chooses a shard's next step, and `quorum` refuses one that would cost its quorum
 //
 // These collect what they need:
@@ -58,6 +59,7 @@ mod repair;
 mod requests;
 mod results;
 mod schedule;
+mod sites;
 mod state;
 mod store;
 mod transfer;
@@ -206,6 +208,11 @@ impl Placement {
     /// Lets placement split each shard that has more than `keys` keys in the middle. `None` means never.
     pub fn set_shard_keys_max(&self, keys: Option<u64>) {
         self.state().shard_keys_max = keys;
+    }
+
+    /// Names the nodes of each site. Placement then makes no change after which a shard survives the loss of fewer sites.
+    pub fn set_sites(&self, sites: Vec<Vec<NodeId>>) {
+        self.state().sites = sites::Sites(sites.into());
     }
 
     forward! {

@@ -1,6 +1,7 @@
 //! Replaces the replicas that their nodes may not keep (PD: `replica_checker.go`), and redirects moves that a fault has
 //! overtaken.
 
+use std::cmp::Reverse;
 use std::sync::Arc;
 
 use super::Layout;
@@ -46,7 +47,7 @@ pub(super) fn repairs(view: &mut ClusterView) -> Vec<Repair> {
 }
 
 fn replace(view: &ClusterView, shard: &ShardView, node: NodeId) -> Option<Repair> {
-    spares(view, shard, node).next()?;
+    candidates(view, shard, node).next()?;
     let changing = view.shards.iter().filter(|it| it.author.is_some() && !it.is_stuck);
     if shard.author.is_none() && changing.count() >= CHANGING_MAX {
         return None;
@@ -55,7 +56,13 @@ fn replace(view: &ClusterView, shard: &ShardView, node: NodeId) -> Option<Repair
     let cost = |spare: &&NodeView| {
         // A member needs no copy. But an operator may have wanted it to leave.
         let is_preferred = shard.descriptor.member_on(spare.id).is_some() == is_own;
-        (!spare.state.is_sound(), !is_preferred, view.shards_on(spare.id).count())
+        let survived = view.sites.survived_after(&shard.target.voters, node, spare.id);
+        (
+            Reverse(survived),
+            !spare.state.is_sound(),
+            !is_preferred,
+            view.shards_on(spare.id).count(),
+        )
     };
     let spare = spares(view, shard, node).min_by_key(cost)?.id;
     let mut target = Layout::clone(&shard.target);
@@ -74,7 +81,27 @@ fn replace(view: &ClusterView, shard: &ShardView, node: NodeId) -> Option<Repair
 }
 
 /// The nodes that may take the place of `node` in the shard's target now.
+///
+/// With each of them, the shard survives the loss of as many sites as it does now. A failed voter counts until it is due
+/// to be replaced, and is then replaced even if only a worse site has room. A drain waits instead.
 pub(super) fn spares<'a>(
+    view: &'a ClusterView,
+    shard: &'a ShardView,
+    node: NodeId,
+) -> impl Iterator<Item = &'a NodeView> {
+    let has_failed =
+        |it: &NodeId| shard.broken.contains(it) || view.state(*it) > NodeState::Draining;
+    let lost: Vec<_> = shard.leaving.iter().copied().filter(has_failed).collect();
+    let survived = |layout: &Layout| view.sites.survived(&layout.voters, &lost);
+    // An operator may have chosen a worse target.
+    let now = (shard.author != Some(Author::Operator)).then(|| Layout::of(&shard.descriptor));
+    let least = survived(&shard.target).max(now.as_ref().map_or(0, survived));
+    candidates(view, shard, node)
+        .filter(move |it| view.sites.survived_after(&shard.target.voters, node, it.id) >= least)
+}
+
+/// The nodes that could take that place, in whichever site they are.
+pub(super) fn candidates<'a>(
     view: &'a ClusterView,
     shard: &'a ShardView,
     node: NodeId,

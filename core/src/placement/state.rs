@@ -14,6 +14,7 @@ use super::leaders::TakeOvers;
 use super::load::LoadTracker;
 use super::merge::MergeHandle;
 use super::recovery::Recovery;
+use super::sites::Sites;
 use super::store::Store;
 use super::{
     Inner, Layout, OWNER, OperatorRequest, Placement, PlacementDisk, Policy, RequestResult,
@@ -39,6 +40,7 @@ pub(super) struct State {
     pub(super) trace: Trace,
     pub(super) store: Store,
     pub(super) policy: Policy,
+    pub(super) sites: Sites,
     /// The number of nodes in the cluster, if the host has named it.
     pub(super) node_count: Option<u16>,
     pub(super) merge_after: Option<Duration>,
@@ -88,6 +90,7 @@ impl State {
             store: Store::open(disk, trace.clone()),
             trace,
             policy: Policy::default(),
+            sites: Sites::default(),
             node_count: None,
             merge_after: None,
             shard_keys_max: None,

@@ -7,6 +7,7 @@ use super::Layout;
 use super::driver::Author;
 use super::health::NodeState;
 use super::leaders::{TakeOvers, UNREPORTED_MAX};
+use super::sites::Sites;
 use super::state::State;
 use crate::id::{NodeId, ShardId};
 use crate::key::Descriptor;
@@ -16,6 +17,7 @@ pub(super) struct ClusterView {
     /// The nodes that have reported, and those that a shard, a target or a drain names, in order.
     pub(super) nodes: Vec<NodeView>,
     pub(super) shards: Vec<ShardView>,
+    pub(super) sites: Sites,
     /// The number of merges in progress.
     pub(super) merges: usize,
     pub(super) is_all_recorded: bool,
@@ -123,7 +125,9 @@ impl State {
             }
         }
         let (merges, is_all_recorded) = (self.work.merges.len(), self.is_all_recorded());
-        ClusterView { nodes, shards, merges, is_all_recorded, now }
+        let sites = self.sites.clone();
+        plant!(SitesIgnored => let sites = Sites::default());
+        ClusterView { nodes, shards, sites, merges, is_all_recorded, now }
     }
 
     fn view_shard(&self, descriptor: Arc<Descriptor>) -> ShardView {

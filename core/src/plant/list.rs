@@ -279,4 +279,14 @@ plants! {
         "Placement keeps no result for a command that a leader has refused.", ["T11"];
     PassingWriteAnsweredEarly, "passing-write-answered-early",
         "A node acknowledges a write when it hands it to a new shard that has no leader yet.", ["S16"];
+
+    // Poor choices.
+    SitesIgnored, "sites-ignored",
+        "Placement chooses nodes without regard to their sites.", ["S29"];
+    SnapshotPreferredToLog, "snapshot-preferred-to-log",
+        "A leader sends a snapshot to a follower that could continue from its log.", ["S30"];
+    MovingHotSpotSplit, "moving-hot-spot-split",
+        "Placement splits a hot shard at a key that the load has already passed.", ["S31"];
+    LostAppendAwaited, "lost-append-awaited",
+        "A leader waits for the timeout of a lost append, although the follower answers heartbeats.", ["T12"];
 }

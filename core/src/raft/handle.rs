@@ -10,7 +10,7 @@ use openraft::async_runtime::watch::WatchReceiver;
 use openraft::errors::{LinearizableReadError, RaftError};
 use openraft::membership::{RaftMembership as _, RaftMembershipEdit as _};
 use openraft::raft::linearizable_read::Linearizer;
-use openraft::raft::{AppendEntriesRequest, AppendResult, SnapshotResponse};
+use openraft::raft::{AppendEntriesRequest, SnapshotResponse};
 use openraft::type_config::TypeConfigExt;
 use openraft::{ChangeMembers, Config, Precondition, Raft, RaftMetrics, ServerState};
 pub use shardscope_runtime::status::RaftStatus;
@@ -21,13 +21,14 @@ use super::config::UNAPPLIED_MAX;
 use super::entry::{Applied, Proposal};
 use super::error::{ReadError, WriteError, read_error, stopped, write_error};
 use super::log_store::LogStore;
-use super::message::{C, RaftReply, Rpc};
+use super::message::{AppendEntriesResponse, C, RaftReply, Rpc};
 use super::prompt_replies::PromptReplies;
 use super::state::votes;
 use super::state_machine::StateMachine;
 use super::to_node::NotifyNode;
 use super::transport::{Carrier, Transport};
 use super::types::{EntryPayload, LogId, Membership, NodeDisk, ReplicaNode, Snapshot};
+use super::unanswered::{Busy, Workload};
 use crate::event::Role;
 use crate::id::{NodeId, ReplicaAddress, ReplicaId};
 use crate::key::Epoch;
@@ -50,6 +51,8 @@ pub struct RaftHandle {
     pub(super) role_since: Rc<Cell<Option<LocalInstant>>>,
     /// Since when a follower has had entries to store without storing any.
     storing_since: Rc<Cell<Option<LocalInstant>>>,
+    /// The entries and offers of a leader that the replica has not answered yet.
+    workload: Workload,
     /// When the replica last started to transfer its leadership.
     pub(super) transfer_started: Rc<Cell<Option<LocalInstant>>>,
     timer: Rc<Cell<ElectionTimer>>,
@@ -116,6 +119,7 @@ impl RaftHandle {
             prompt_replies,
             role_since: Rc::default(),
             storing_since: Rc::default(),
+            workload: Workload::default(),
             transfer_started: Rc::default(),
             timer: Rc::default(),
             is_election_queued: Rc::default(),
@@ -173,13 +177,16 @@ impl RaftHandle {
         &self.log
     }
 
+    /// Tells the leader to keep waiting for the reply to its request, until the result is dropped.
+    pub(crate) fn mark_busy(&self) -> Busy {
+        self.workload.add()
+    }
+
     /// Answers a request of another replica.
     pub async fn answer(&self, kind: MessageKind, rpc: Rpc) -> RaftReply {
         let stopped = || RaftReply::NotNow { kind };
         match rpc {
-            Rpc::Append(r) => {
-                self.append(r).await.map_or_else(stopped, |result| RaftReply::Append(result.into()))
-            }
+            Rpc::Append(r) => self.append(r).await.map_or_else(stopped, RaftReply::Append),
             Rpc::Vote(r) => {
                 // OpenRaft compares the candidate's last entry, which the request names, with its own.
                 let r = r.for_voter(self.log.vote());
@@ -201,6 +208,7 @@ impl RaftHandle {
                 )
             }
             Rpc::Offer { vote, last, .. } => {
+                let _busy = self.mark_busy();
                 // An append without entries conflicts if and only if this log does not reach up to `last`.
                 let append = AppendEntriesRequest {
                     vote,
@@ -239,12 +247,13 @@ impl RaftHandle {
     }
 
     /// Stores entries, or answers a heartbeat. `None` if the raft has stopped.
-    async fn append(&self, mut request: AppendEntriesRequest<C>) -> Option<AppendResult<C>> {
+    async fn append(&self, mut request: AppendEntriesRequest<C>) -> Option<AppendEntriesResponse> {
         if self.unapplied() >= UNAPPLIED_MAX {
             // The entries are stored, and the leader repeats up to where they are committed.
             request.leader_commit = None;
         }
-        let has_entries = !request.entries.is_empty();
+        let (has_entries, previous) = (!request.entries.is_empty(), request.prev_log_id);
+        let _busy = has_entries.then(|| self.mark_busy());
         if has_entries {
             self.storing_since.update(|since| since.or_else(|| Some(C::now())));
         }
@@ -257,7 +266,12 @@ impl RaftHandle {
             // would then never step down, even if other replicas could commit without it.
             self.log.wait_until_durable().await;
         }
-        result
+        Some(match result? {
+            Ok(_) if !has_entries && self.workload.is_busy() => {
+                AppendEntriesResponse::PartialSuccess(previous)
+            }
+            result => result.into(),
+        })
     }
 
     /// Proposes an entry and waits until this replica has applied it, at most for `timeout`. Returns the

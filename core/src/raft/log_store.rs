@@ -97,7 +97,19 @@ impl LogStore {
 
     /// The log id of the last entry, purged or not.
     pub fn last_log_id(&self) -> Option<LogId> {
-        self.last().or_else(|| self.read_log_id(Part::Purged))
+        self.last().or_else(|| self.last_purged())
+    }
+
+    /// The log id of the last purged entry.
+    pub(super) fn last_purged(&self) -> Option<LogId> {
+        self.read_log_id(Part::Purged)
+    }
+
+    /// The entries with these indices, as far as the log has them.
+    pub(super) fn entries(&self, range: &impl RangeBounds<u64>) -> Vec<Entry> {
+        let Some((first, last)) = self.entry_rows(range) else { return Vec::new() };
+        self.disk
+            .scan(first..=last, |rows| rows.filter_map(|(_, row)| as_entry(row)).cloned().collect())
     }
 
     /// Returns once everything written to the node's disk so far is durable.
@@ -107,7 +119,7 @@ impl LogStore {
 
     /// Index of the last purged entry; 0 if there is none.
     pub fn purged(&self) -> u64 {
-        self.read_log_id(Part::Purged).map_or(0, |id| id.index)
+        self.last_purged().map_or(0, |id| id.index)
     }
 
     /// The vote as last written, durable or not.
@@ -131,12 +143,7 @@ impl<R: AsyncRuntime> RaftLogReader<Types<R>> for LogStore {
     where
         RB: RangeBounds<u64> + Clone + Debug + OptionalSend,
     {
-        let Some((first, last)) = self.entry_rows(&range) else {
-            return Ok(Vec::new());
-        };
-        Ok(self.disk.scan(first..=last, |rows| {
-            rows.filter_map(|(_, row)| as_entry(row)).cloned().collect()
-        }))
+        Ok(self.entries(&range))
     }
 
     async fn read_vote(&mut self) -> io::Result<Option<Vote>> {

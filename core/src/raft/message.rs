@@ -53,11 +53,11 @@ pub enum Rpc {
     Vote(VoteRequest),
     /// Say whether you would vote for the sender. The answer is not binding.
     PreVote(VoteRequest),
-    /// Say whether you need a snapshot, and have room for it.
+    /// Say whether you need a snapshot, once you have room for it.
     Offer {
         /// The vote of the leader that sends it.
         vote: Vote,
-        /// The last entry that the snapshot covers.
+        /// The last entry that the leader has purged. A replica that has it can continue from the leader's log.
         last: Option<LogId>,
         /// The shard's range in the snapshot.
         range: KeyRange,
@@ -164,7 +164,7 @@ impl RaftMessage {
                 format!("term {}, last entry {}", r.vote.leader_id.term, index(&r.last_log_id))
             }
             Rpc::Offer { vote, last, range } => format!(
-                "term {}, do you need a snapshot of {range} up to entry {}?",
+                "term {}, do you need a snapshot of {range}, or do you have entry {}?",
                 vote.leader_id.term,
                 index(last)
             ),
@@ -258,7 +258,9 @@ impl RaftReply {
     pub(crate) fn promises(&self, asked: &Promise) -> bool {
         match (self, asked) {
             (
-                Self::Append(AppendEntriesResponse::Success)
+                Self::Append(
+                    AppendEntriesResponse::Success | AppendEntriesResponse::PartialSuccess(_),
+                )
                 | Self::Offer(AppendEntriesResponse::Success),
                 Promise::Log(_),
             ) => true,
@@ -309,7 +311,7 @@ impl RaftReply {
                 "conflict: send earlier entries".into()
             }
             Self::Offer(AppendEntriesResponse::Conflict) => "yes, send it".into(),
-            Self::Offer(AppendEntriesResponse::Success) => "no, I have all of it".into(),
+            Self::Offer(AppendEntriesResponse::Success) => "no, I have that entry".into(),
             Self::Append(AppendEntriesResponse::HigherVote(v))
             | Self::Offer(AppendEntriesResponse::HigherVote(v)) => {
                 format!("refused: term {} is newer", v.leader_id.term)

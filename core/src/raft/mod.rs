@@ -39,6 +39,7 @@ pub mod row_facts;
 pub mod rows;
 #[doc(hidden)]
 pub mod salvage;
+mod snapshot_sender;
 #[doc(hidden)]
 pub mod state;
 #[doc(hidden)]
@@ -48,6 +49,7 @@ pub mod to_node;
 #[doc(hidden)]
 pub mod transport;
 pub mod types;
+mod unanswered;
 mod wire;
 
 #[doc(hidden)]

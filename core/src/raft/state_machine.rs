@@ -155,7 +155,7 @@ impl StateMachine {
     }
 
     /// The replica's log.
-    fn log(&self) -> LogStore {
+    pub(super) fn log(&self) -> LogStore {
         LogStore::new(self.0.disk.clone(), self.0.address.replica)
     }
 

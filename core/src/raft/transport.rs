@@ -29,6 +29,7 @@ use super::prompt_replies::PromptReplies;
 use super::state::ShardState;
 use super::state_machine::StateMachine;
 use super::types::{ReplicaNode, Snapshot, Vote};
+use super::unanswered::Unanswered;
 use crate::id::{NodeId, ReplicaAddress, ReplicaId, ShardId};
 use crate::network::{Network, Payload};
 use crate::traffic::Endpoint;
@@ -75,6 +76,7 @@ impl<P: Carrier> Transport<P> {
             candidates: candidates.clone(),
             prompt_replies: prompt_replies.clone(),
             acknowledged: Acknowledged::default(),
+            unanswered: Unanswered::default(),
         }
     }
 }
@@ -87,52 +89,44 @@ pub struct ReplicaTransport<P> {
     candidates: RecentCandidates,
     prompt_replies: PromptReplies,
     acknowledged: Acknowledged,
+    unanswered: Unanswered,
 }
 
 impl<P: Carrier> RaftNetworkFactory<C> for ReplicaTransport<P> {
     type Network = Connection<P>;
 
     async fn new_client(&mut self, target: ReplicaId, at: &ReplicaNode) -> Self::Network {
-        Connection {
+        let connection = Connection {
             transport: self.transport.clone(),
             machine: self.machine.clone(),
             candidates: self.candidates.clone(),
             prompt_replies: self.prompt_replies.clone(),
             acknowledged: self.acknowledged.clone(),
+            unanswered: self.unanswered.clone(),
             shard: self.shard,
             target,
             to: at.node,
             timeout_factor: Rc::new(Cell::new(TIMEOUT_FACTOR_MIN)),
-        }
+        };
+        connection.keep_first_entries();
+        connection
     }
 }
 
 /// The smallest timeout of an append with entries, as a multiple of a heartbeat's timeout: about the shortest election
 /// timeout. The factor doubles after each timeout, because the disk may be slower still, and entries that are sent
 /// again only add to its queue. The factor halves when a quarter of the time was enough.
-const TIMEOUT_FACTOR_MIN: u32 = 4;
+pub(super) const TIMEOUT_FACTOR_MIN: u32 = 4;
 const TIMEOUT_FACTOR_MAX: u32 = 16;
 
-/// `took` is `None` after a timeout.
-fn next_timeout_factor(factor: u32, timeout: Duration, took: Option<Duration>) -> u32 {
+fn next_timeout_factor(factor: u32, timeout: Duration, took: Duration) -> u32 {
     let next = match took {
-        None => factor * 2,
-        Some(took) if took * 4 < timeout => factor / 2,
-        Some(_) => factor,
+        _ if took >= timeout => factor * 2,
+        _ if took * 4 < timeout => factor / 2,
+        _ => factor,
     };
     next.clamp(TIMEOUT_FACTOR_MIN, TIMEOUT_FACTOR_MAX)
 }
-
-/// The timeout of a snapshot's offer, and of an empty snapshot.
-const SNAPSHOT_TIMEOUT_MIN: Duration = Duration::from_millis(1_500);
-
-/// A snapshot must arrive at least this fast: half as fast as over a link of 20 Mbit/s. With a fixed timeout, a large
-/// one would be sent again and again.
-const SNAPSHOT_BYTES_PER_SECOND_MIN: u64 = 1 << 20;
-
-/// How long a leader keeps its log for a follower that has accepted a snapshot. The largest one takes that long at the
-/// lowest speed. This also covers attempts that time out although the snapshot arrives.
-const LOG_KEPT_FOR: Duration = Duration::from_secs(64);
 
 /// A replica's connection to another one.
 #[derive(Clone)]
@@ -142,6 +136,7 @@ pub struct Connection<P> {
     pub(super) candidates: RecentCandidates,
     pub(super) prompt_replies: PromptReplies,
     pub(super) acknowledged: Acknowledged,
+    pub(super) unanswered: Unanswered,
     pub(super) shard: ShardId,
     pub(super) target: ReplicaId,
     pub(super) to: NodeId,
@@ -153,9 +148,11 @@ pub(super) type RpcResult = Result<RaftReply, RPCError<C>>;
 
 /// Why a request has no usable reply.
 #[derive(Debug, thiserror::Error)]
-enum Failure {
+pub(super) enum Failure {
     #[error("no reply in time")]
     TimedOut,
+    #[error("the request or its reply is lost")]
+    Lost,
     #[error("the target replica was destroyed")]
     Gone,
     #[error("this replica is no longer a member")]
@@ -191,6 +188,31 @@ impl<P: Carrier> Connection<P> {
         }
     }
 
+    /// Like [`ask`](Self::ask), but fails as soon as a heartbeat shows that the request is lost.
+    pub(super) async fn ask_until_lost(&self, rpc: Rpc, timeout: Duration) -> RpcResult {
+        let request = self.unanswered.add(self.target);
+        match select(pin!(self.ask(rpc, timeout)), request.lost()).await {
+            Either::Left((answer, _)) => answer,
+            Either::Right(_) => Err(RPCError::Network(NetworkError::new(&Failure::Lost))),
+        }
+    }
+
+    /// Sends a heartbeat, and gives up the earlier request to the follower if the reply shows that it is lost.
+    async fn send_heartbeat(&self, rpc: Rpc, timeout: Duration) -> RpcResult {
+        let last = self.unanswered.last();
+        let answer = self.ask(rpc, timeout).await;
+        let may_be_busy = matches!(
+            answer,
+            Ok(RaftReply::Append(AppendEntriesResponse::PartialSuccess(_)))
+                | Err(RPCError::Network(_))
+        );
+        plant!(LostAppendAwaited => let may_be_busy = true);
+        if !may_be_busy {
+            self.unanswered.give_up(self.target, last);
+        }
+        answer
+    }
+
     async fn ask_for_vote(
         &self,
         rpc: Rpc,
@@ -198,50 +220,6 @@ impl<P: Carrier> Connection<P> {
     ) -> Result<VoteResponse<C>, RPCError<C>> {
         match self.ask(rpc, option.soft_ttl()).await? {
             RaftReply::Vote { response, .. } => Ok(response),
-            _ => Err(unreachable_peer(&Failure::WrongReply)),
-        }
-    }
-
-    /// Offers a snapshot, and sends it if the replica there needs it and its node has room for the range
-    /// (CockroachDB: a snapshot's header is accepted or declined before its data is sent). A new shard whose
-    /// split is applied late declines: the split brings its data.
-    async fn offer_and_send(
-        &self,
-        vote: Vote,
-        snapshot: Snapshot,
-    ) -> Result<SnapshotResponse<C>, RPCError<C>> {
-        plant!(SnapshotNotOffered => {
-            return self.send_snapshot(vote, snapshot).await;
-        });
-        let last = snapshot.meta.last_log_id;
-        let range = snapshot.snapshot.range;
-        let compaction = self.machine.compaction();
-        match self.ask(Rpc::Offer { vote, last, range }, SNAPSHOT_TIMEOUT_MIN).await? {
-            RaftReply::Offer(AppendEntriesResponse::Conflict) => {
-                compaction.keep_log_for(self.target, C::now() + LOG_KEPT_FOR);
-                if compaction.is_purged_after(last.map_or(0, |id| id.index)) {
-                    // OpenRaft offers the newer one next.
-                    return Err(RPCError::Network(NetworkError::new(&Failure::Outdated)));
-                }
-                self.send_snapshot(vote, snapshot).await
-            }
-            RaftReply::Offer(AppendEntriesResponse::HigherVote(vote)) => {
-                Ok(SnapshotResponse { vote })
-            }
-            RaftReply::Offer(_) => Ok(SnapshotResponse { vote }),
-            _ => Err(unreachable_peer(&Failure::WrongReply)),
-        }
-    }
-
-    async fn send_snapshot(
-        &self,
-        vote: Vote,
-        Snapshot { meta, snapshot: state }: Snapshot,
-    ) -> Result<SnapshotResponse<C>, RPCError<C>> {
-        let rpc = Rpc::Snapshot { vote, meta, state };
-        let timeout = snapshot_timeout(rpc.bytes());
-        match self.ask(rpc, timeout).await? {
-            RaftReply::Snapshot { response, .. } => Ok(response),
             _ => Err(unreachable_peer(&Failure::WrongReply)),
         }
     }
@@ -262,11 +240,13 @@ impl<P: Carrier> Connection<P> {
             .prev_log_id
             .is_some_and(|id| self.acknowledged.contains(self.target, &vote, id.index));
         let sent = C::now();
-        let answer = self.ask(Rpc::Append(rpc), timeout).await;
-        if has_entries {
-            let took = (!matches!(answer, Err(RPCError::Network(_)))).then(|| C::now() - sent);
-            self.timeout_factor.set(next_timeout_factor(factor, timeout, took));
-        }
+        let answer = if has_entries {
+            let answer = self.ask_until_lost(Rpc::Append(rpc), timeout).await;
+            self.timeout_factor.set(next_timeout_factor(factor, timeout, C::now() - sent));
+            answer
+        } else {
+            self.send_heartbeat(Rpc::Append(rpc), timeout).await
+        };
         match answer? {
             RaftReply::Append(AppendEntriesResponse::Conflict) if must_match => {
                 let Self { to: node, shard, target: replica, .. } = *self;
@@ -286,13 +266,8 @@ impl<P: Carrier> Connection<P> {
     }
 }
 
-/// How long the receiver may take to get and install a snapshot of this size.
-fn snapshot_timeout(bytes: u64) -> Duration {
-    SNAPSHOT_TIMEOUT_MIN + Duration::from_secs(bytes / SNAPSHOT_BYTES_PER_SECOND_MIN)
-}
-
 /// An error after which OpenRaft pauses before it asks again.
-fn unreachable_peer(failure: &Failure) -> RPCError<C> {
+pub(super) fn unreachable_peer(failure: &Failure) -> RPCError<C> {
     RPCError::Unreachable(Unreachable::new(&AnyError::error(failure)))
 }
 
@@ -379,23 +354,13 @@ impl<P: Carrier> RaftNetworkV2<C> for Connection<P> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::raft::config::{RaftOptions, raft_config};
-
-    #[test]
-    fn the_largest_snapshot_times_out_before_openraft_may_drop_it() {
-        let config = raft_config(&RaftOptions::default()).expect("the defaults are valid");
-        let allowed = RPCOption::new(config.install_snapshot_timeout()).soft_ttl();
-        // Real processes send no larger frame.
-        let (offer, transfer) = (SNAPSHOT_TIMEOUT_MIN, snapshot_timeout(64 << 20));
-        assert!(offer + transfer <= allowed, "{offer:?} and {transfer:?}, of {allowed:?}");
-    }
 
     #[test]
     fn the_timeout_of_entries_grows_for_a_slow_disk_and_shrinks_when_it_is_fast_again() {
-        let next = |factor, took_ms: Option<u64>| {
-            next_timeout_factor(factor, Duration::from_secs(1), took_ms.map(Duration::from_millis))
+        let next = |factor, took_ms| {
+            next_timeout_factor(factor, Duration::from_secs(1), Duration::from_millis(took_ms))
         };
-        assert_eq!([next(4, None), next(16, None), next(16, Some(250))], [8, 16, 16]);
-        assert_eq!([next(16, Some(249)), next(4, Some(1))], [8, 4]);
+        assert_eq!([next(4, 1_000), next(16, 1_000), next(16, 250)], [8, 16, 16]);
+        assert_eq!([next(16, 249), next(4, 1)], [8, 4]);
     }
 }

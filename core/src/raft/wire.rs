@@ -47,7 +47,8 @@ impl VoteRequest {
 pub enum AppendEntriesResponse {
     /// All entries are durable.
     Success,
-    /// The entries up to this one are durable.
+    /// The entries up to this one are durable. As the reply to a heartbeat, it says that the follower is still working on
+    /// an earlier request.
     PartialSuccess(Option<LogId>),
     /// The log lacks the entry before the first one. OpenRaft's optional conflict hint is not sent, because the frames
     /// have no field for it. The leader finds the last common entry by a binary search, which takes a few more round

@@ -21,6 +21,7 @@ mod linearization_search;
 mod live_quorum;
 mod liveness;
 mod losses_have_faults;
+mod lost_append_repeated;
 mod lost_voters_replaced;
 mod nearest_replica_read;
 mod no_overlap;
@@ -36,12 +37,15 @@ mod scans;
 mod servable_keys;
 mod shard_contents;
 mod shard_isolation;
+mod sites_survived;
 mod sleeping_shard_failover;
 mod snapshot_refusals;
 mod split_conserves;
 mod split_creates_child;
+mod split_divides_load;
 mod split_is_idempotent;
 mod split_keeps_votes;
+mod split_sends_no_data;
 mod stale_epoch;
 mod stuck_replica_answers;
 mod thaw_follows_fence;
@@ -103,6 +107,9 @@ pub(crate) fn checkers(options: &Options) -> Checkers {
         Box::new(frozen_copies::FrozenCopies::default()),
         Box::new(thaw_follows_fence::ThawFollowsFence::default()),
         Box::new(losses_have_faults::LossesHaveFaults::default()),
+        Box::new(sites_survived::SitesSurvived::new(options)),
+        Box::new(split_sends_no_data::SplitSendsNoData::default()),
+        Box::new(split_divides_load::SplitDividesLoad::new(options)),
         Box::new(answered_in_time::AnsweredInTime::new(options)),
         Box::new(sleeping_shard_failover::SleepingShardFailover::new(options)),
         Box::new(retries_back_off::RetriesBackOff::default()),
@@ -114,6 +121,7 @@ pub(crate) fn checkers(options: &Options) -> Checkers {
         Box::new(stuck_replica_answers::StuckReplicaAnswers::new(options)),
         Box::new(nearest_replica_read::NearestReplicaRead::new(options)),
         Box::new(commands_have_results::CommandsHaveResults::new(options)),
+        Box::new(lost_append_repeated::LostAppendRepeated::new(options)),
     ];
     properties.extend(own);
     Checkers::new(properties)

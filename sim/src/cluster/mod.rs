@@ -402,6 +402,7 @@ fn start_placement(
     );
     placement.set_node_count(options.nodes);
     placement.set_policy(options.placement_policy());
+    placement.set_sites(options.nodes_by_site());
     placement.set_auto_merge(options.merge_after());
     placement.set_shard_keys_max(Some(options.shard_keys_max).filter(|keys| *keys > 0));
     (placement, disk)

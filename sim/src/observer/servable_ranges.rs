@@ -126,6 +126,7 @@ impl ServableRanges {
                 | EventKind::PlacementStep { .. }
                 | EventKind::PlacementReached { .. }
                 | EventKind::ShardHot { .. }
+                | EventKind::HotSpotMoves { .. }
                 | EventKind::ShardLarge { .. }
                 | EventKind::StepRefused { .. }
                 | EventKind::RequestEnded { .. }

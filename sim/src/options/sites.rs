@@ -19,6 +19,12 @@ impl Options {
         self.node_sites().into_iter().filter(|it| it.1 == site).map(|it| it.0).collect()
     }
 
+    /// The nodes of each site that has any.
+    pub(crate) fn nodes_by_site(&self) -> Vec<Vec<NodeId>> {
+        let sites = (1..=Self::NODES_MAX + 1).map(|site| self.nodes_in_site(site));
+        sites.filter(|nodes| !nodes.is_empty()).collect()
+    }
+
     /// The clients whose home is in this site. Those without a home are in site 1.
     pub(crate) fn clients_in_site(&self, site: u16) -> Vec<ClientId> {
         let nodes = self.nodes_in_site(site);

@@ -4,12 +4,16 @@
 mod balancer;
 mod drains;
 mod frozen_leader;
+mod increasing_keys;
 mod large_shards;
+mod lost_appends;
 mod many_shards;
 mod moved_replicas;
 mod near_reads;
 mod node_health;
 mod overload;
+mod quick_splits;
+mod sites;
 mod slow_leader;
 mod snapshot_loop;
 mod stuck_apply;

@@ -19,7 +19,7 @@ pub(super) struct Mode {
 
 /// The modes, in the order in which they change a plan.
 #[rustfmt::skip]
-pub(super) const MODES: [Mode; 9] = [
+pub(super) const MODES: [Mode; 11] = [
     Mode { name: "lease reads", percent:  5, rivals: &["sick", "rest", "overload"],  is_requested: |it| it.lease_reads, apply: RunPlan::read_on_leases },
     Mode { name: "sleep",       percent: 25, rivals: &["overload"],                  is_requested: |it| it.sleep,       apply: RunPlan::let_shards_sleep },
     Mode { name: "sick",        percent: 18, rivals: &["rest", "races", "overload"], is_requested: |it| it.sick,        apply: RunPlan::use_sick_machines },
@@ -29,6 +29,8 @@ pub(super) const MODES: [Mode; 9] = [
     Mode { name: "merges",      percent: 33, rivals: &["lease reads"],               is_requested: |it| it.merges,      apply: RunPlan::merge_shards },
     Mode { name: "wrong disks", percent: 25, rivals: &[],                            is_requested: |it| it.wrong_disks, apply: RunPlan::use_wrong_disks },
     Mode { name: "drains",      percent: 20, rivals: &[],                            is_requested: |it| it.drains,      apply: RunPlan::drain_nodes },
+    Mode { name: "sites",       percent: 25, rivals: &["lease reads"],               is_requested: |it| it.sites,       apply: RunPlan::use_sites },
+    Mode { name: "timestamps",  percent:  8, rivals: &["overload"],                  is_requested: |_| false,           apply: RunPlan::use_increasing_keys },
 ];
 
 /// These modes last for most of a minute, so runs that are to be shorter than the default do not draw them.

@@ -3,7 +3,9 @@
 use std::cmp::Reverse;
 use std::time::Duration;
 
-use shardscope_sim::{AutoSplit, Key, NodeId, Options, Plant, ReadFrom, ReadPolicy, WakeOrder};
+use shardscope_sim::{
+    AutoSplit, Key, KeyPattern, NodeId, Options, Plant, ReadFrom, ReadPolicy, WakeOrder,
+};
 
 use super::fault::FaultKind;
 use super::modes;
@@ -153,6 +155,25 @@ impl RunPlan {
         (self.options.clients, self.options.node_capacity) =
             rng.choose(&[(16, 10), (30, 20), (40, 40), (60, 150)]);
         self.options.last_key = 200;
+    }
+
+    /// Gives the first three nodes a site each, and adds the others to any of these. Unless the run has another plan for
+    /// placement, it often balances and repairs.
+    pub(super) fn use_sites(&mut self, rng: &mut SwarmRng) {
+        let site = |node| if node <= 3 { node } else { rng.choose(&[1, 2, 3]) };
+        self.options.sites = (1..=self.options.nodes).map(site).collect();
+        if !(self.phases || self.sick || self.rests) {
+            self.options.balance |= rng.chance(1, 2);
+            self.options.replace_after_ms = rng.choose(&[3_000, 30_000]);
+        }
+    }
+
+    /// Lets all clients use the newest keys, often enough to make their shard hot.
+    pub(super) fn use_increasing_keys(&mut self, _: &mut SwarmRng) {
+        self.options.key_pattern = KeyPattern::Increasing;
+        if !self.phases && self.options.auto_split == AutoSplit::Off {
+            self.options.auto_split = AutoSplit::Split;
+        }
     }
 
     /// The phases need the names that placement gives to shards if it never restarts.

@@ -47,12 +47,15 @@ pub struct RunMode {
     /// Drain nodes, and often split shards by size
     #[arg(long)]
     pub drains: bool,
+    /// Put the nodes into three sites
+    #[arg(long)]
+    pub sites: bool,
 }
 
 impl RunMode {
     /// The modes that tests and `cargo xtask verify` use, the usual one first. Some bugs and properties need races,
     /// sleeping shards or sick machines.
-    pub(crate) const ALL: [Self; 9] = [
+    pub(crate) const ALL: [Self; 10] = [
         Self::NONE,
         Self { races: true, ..Self::NONE },
         Self { sleep: true, ..Self::NONE },
@@ -62,6 +65,7 @@ impl RunMode {
         Self { merges: true, ..Self::NONE },
         Self { wrong_disks: true, ..Self::NONE },
         Self { drains: true, ..Self::NONE },
+        Self { sites: true, ..Self::NONE },
     ];
 
     const NONE: Self = Self {
@@ -73,6 +77,7 @@ impl RunMode {
         merges: false,
         wrong_disks: false,
         drains: false,
+        sites: false,
     };
 }
 
@@ -87,6 +92,7 @@ impl fmt::Display for RunMode {
             (self.merges, "--merges"),
             (self.wrong_disks, "--wrong-disks"),
             (self.drains, "--drains"),
+            (self.sites, "--sites"),
         ];
         let set: Vec<_> = options.iter().filter(|(is_set, _)| *is_set).map(|(_, o)| *o).collect();
         f.write_str(&set.join(" "))

@@ -99,14 +99,15 @@ fn fails_without_plant(failed: &SwarmRun, settings: &RunSettings) -> bool {
 }
 
 /// The modes in which to search for a bug, beginning with the one that detected it `before`. Properties `T4` to `T7`,
-/// `T9` and `T11` have little to check unless nodes stay faulty, `T8` and `T10` unless faults end, and `S24` to `S26` unless
-/// shards merge.
+/// `T9` and `T11` have little to check unless nodes stay faulty, `T8` and `T10` unless faults end, `S24` to `S26` unless
+/// shards merge, and `S29` unless there are sites.
 fn modes(plant: Plant, before: Option<RunMode>) -> Vec<RunMode> {
     let needs = |ids: &[&str]| plant.makes_false().iter().any(|id| ids.contains(id));
     let best = (
         needs(&["T4", "T5", "T6", "T7", "T9", "T11"]),
         needs(&["T8", "T10"]),
         needs(&["S24", "S25", "S26"]),
+        needs(&["S29"]),
     );
     let needs_wrong_disks = (Plant::OldDiskTrusted..=Plant::StraysKept).contains(&plant);
     let mut modes = RunMode::ALL.to_vec();
@@ -114,7 +115,7 @@ fn modes(plant: Plant, before: Option<RunMode>) -> Vec<RunMode> {
         (
             Some(*mode) != before,
             mode.wrong_disks != needs_wrong_disks,
-            (mode.sick, mode.rest, mode.merges) != best,
+            (mode.sick, mode.rest, mode.merges, mode.sites) != best,
         )
     });
     modes

@@ -59,7 +59,7 @@ const RECONNECT_DELAY_MAX: Duration = Duration::from_millis(500);
 const CONNECTIONS_MAX: usize = 800;
 
 /// Messages whose estimated size exceeds this are encoded on another thread and sent in parts. In practice, these are
-/// snapshots.
+/// snapshots. An append must be shorter: if a heartbeat overtook it, its leader would take it for lost.
 const LONG_MESSAGE_BYTES: u64 = 64 << 10;
 
 /// Maximum number of refusals that are logged as warnings.

@@ -12,6 +12,8 @@ use serde::{Deserialize, Serialize};
 
 pub use merge::{MergeFailure, MergeStep};
 pub use request_result::RequestResult;
+#[doc(hidden)]
+pub use text::HOT_SPOT_MOVES;
 
 use crate::id::{ClientId, NodeId, ReplicaId, ShardId};
 use crate::key::{Descriptor, Epoch, Key, KeyRange};
@@ -375,6 +377,8 @@ pub enum EventKind {
     TimersHeld {},
     /// The election timers run again.
     TimersReleased {},
+    /// A shard is hot, but its requests move through the keys, so placement does not split it.
+    HotSpotMoves { shard: ShardId, operations_per_second: u32 },
 }
 
 /// A single change that placement orders.

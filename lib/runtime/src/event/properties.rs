@@ -125,6 +125,7 @@ impl EventKind {
             | Self::RouteRepaired { shard, .. }
             | Self::PlacementStep { shard, .. }
             | Self::ShardHot { shard, .. }
+            | Self::HotSpotMoves { shard, .. }
             | Self::ShardLarge { shard, .. }
             | Self::BalanceMoves { shard, .. }
             | Self::PlacementReached { shard }
@@ -260,6 +261,7 @@ names! {
     RequestEnded: "request_ended",
     TimersHeld: "timers_held",
     TimersReleased: "timers_released",
+    HotSpotMoves: "hot_spot_moves",
 }
 
 #[cfg(test)]

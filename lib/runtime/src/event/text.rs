@@ -11,6 +11,10 @@ use crate::operation::WriteAnswer;
 use crate::time_text::milliseconds;
 use crate::traffic::LinkFaults;
 
+/// Why placement does not split a hot shard.
+pub const HOT_SPOT_MOVES: &str =
+    "a split would not help, because the hot spot keeps moving, as it does with increasing keys";
+
 /// A one-line description. The alternate form `{:#}` omits counters such as terms, so that the same
 /// event reads the same in two runs.
 impl Display for EventKind {
@@ -60,6 +64,10 @@ fn world(event: &EventKind, f: &mut Formatter<'_>) -> Option<fmt::Result> {
             f,
             "placement: {shard} is hot, {operations_per_second} operations/s: a split at {key} \
              would balance it"
+        ),
+        E::HotSpotMoves { shard, operations_per_second } => write!(
+            f,
+            "placement: {shard} is hot, {operations_per_second} operations/s: {HOT_SPOT_MOVES}"
         ),
         E::BalanceMoves { shard, from, to, replica } => {
             let what = if *replica { "a replica" } else { "leadership" };

@@ -520,6 +520,7 @@ fn is_of_placement(kind: &EventKind) -> bool {
             | E::PlacementStep { .. }
             | E::PlacementReached { .. }
             | E::ShardHot { .. }
+            | E::HotSpotMoves { .. }
             | E::ShardLarge { .. }
             | E::NodeDrained { .. }
             | E::RequestEnded { .. }
