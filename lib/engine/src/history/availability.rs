@@ -41,6 +41,8 @@ pub struct Availability {
     /// The term of the initial leaders, if the cluster starts with leaders that were never elected.
     pub(super) initial_term: Option<u64>,
     is_outdated: bool,
+    /// The range that each ready leader could write at the last update, unless an event has concerned its shard since.
+    ranges: LiteMap<(NodeId, ShardId), Option<KeyRange>>,
     /// The last changes, oldest first.
     changes: VecDeque<AvailabilityChange>,
     /// How many older changes are no longer kept.
@@ -182,6 +184,7 @@ impl Availability {
             waking: LiteMap::new(),
             initial_term,
             is_outdated: true,
+            ranges: LiteMap::new(),
             changes: VecDeque::new(),
             dropped: 0,
             ended: Kept::default(),
@@ -259,6 +262,8 @@ impl Availability {
             | EventKind::ReplicaStarted { .. } => {}
             _ => return,
         }
+        let concerned = event.kind.shard();
+        self.ranges.retain(|(_, shard), _| concerned.is_some_and(|it| it != *shard));
         self.is_outdated = true;
     }
 
@@ -337,7 +342,7 @@ impl Availability {
         if let Some(term) = self.leaders.get(&(node, shard)).copied() {
             self.ready.insert((node, shard), term);
         }
-        self.is_outdated = true;
+        self.invalidate();
     }
 
     /// A write to this key that began at `began_ns` has been acknowledged. That can happen without a working leader: if
@@ -379,6 +384,7 @@ impl Availability {
 
     /// Forces the next `update` to recompute availability.
     pub fn invalidate(&mut self) {
+        self.ranges.clear();
         self.is_outdated = true;
     }
 
@@ -390,13 +396,13 @@ impl Availability {
         }
         let ready =
             self.ready.iter().filter(|(at, term)| self.newest_terms.get(&at.1) == Some(term));
-        let ready = ready.filter(|(at, _)| !self.is_frozen(at.1));
+        let ready = ready.filter(|(at, _)| !self.frozen.contains(at.1));
         let leaders = ready.filter_map(|(at, _)| {
             let transfer = self.transferring.contains_key(at).then_some(Handover::Transfer);
             let merge = self.merging.contains_key(at).then_some(Handover::Merge);
             let (node, shard) = *at;
             let whole = ReadyLeader {
-                range: range(node, shard)?,
+                range: (*self.ranges.entry(*at).or_insert_with(|| range(node, shard)))?,
                 shard,
                 node,
                 handover: merge.or(transfer),
@@ -647,6 +653,25 @@ mod tests {
         let resumed = EventKind::NodeResumed { node: NodeId(1) };
         let last = crash_of_successor(Some(resumed), |seq| !(2..=4).contains(&seq));
         assert_eq!((last.leader_before, last.deposed_by), (Some(2), None));
+    }
+
+    /// Otherwise the time for a drain would grow with the square of the number of shards.
+    #[test]
+    fn an_event_of_one_shard_reads_no_other_leader_again() {
+        let mut availability = Availability::new(KeyRange::inclusive(1, 100), Some(5));
+        let reads = std::cell::Cell::new(0);
+        let mut reads_after = |kind| {
+            availability.note(&Event { seq: 1, time: Time::ZERO, kind });
+            availability.update(Time::ZERO, |_, shard| {
+                reads.update(|count| count + 1);
+                Some(KeyRange::inclusive(shard.0, shard.0))
+            });
+            reads.take()
+        };
+        for shard in 1..=100 {
+            assert_eq!(reads_after(role((1, shard, shard), Role::Leader, 5)), 1);
+        }
+        assert_eq!(reads_after(EventKind::NodePaused { node: NodeId(2) }), 100);
     }
 
     /// Given a leader that refuses a split, because no quorum has answered it lately, then nothing waits for the split.
