@@ -12,6 +12,7 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 
 use crate::error::Error;
+use crate::view::OUTAGE_MIN_NS;
 pub use given::Given;
 pub(crate) use given::{GivenEntry, StartingState};
 use shardscope_core::client::{KeyPattern, LoadOptions};
@@ -23,7 +24,7 @@ use shardscope_core::placement::Policy;
 use shardscope_core::placement::hot::AutoSplit;
 use shardscope_core::plant::{self, Plant};
 use shardscope_core::raft::config::RaftOptions;
-use shardscope_core::runtime::WakeOrder;
+use shardscope_core::runtime::{WakeOrder, nanos};
 use shardscope_core::timeouts::Timeouts;
 use shardscope_core::wire::{LinkOptions, Locations};
 
@@ -112,7 +113,8 @@ pub struct Options {
     /// entry use all keys; in the four phases, they use the two halves alternately.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub client_keys: Vec<(Key, Key)>,
-    /// The number of each node's site, in the order of the nodes; empty for a single site.
+    /// The number of each node's site, in the order of the nodes; empty for a single site. Placement keeps a shard
+    /// spread over the sites.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub sites: Vec<u16>,
     /// Nodes that are far from the others and near each other.
@@ -265,11 +267,29 @@ impl Options {
         timeout_ns.saturating_sub(2 * self.max_latency_ns()) / 8
     }
 
-    /// The timeouts of clients and nodes.
-    pub(crate) fn timeouts(&self) -> Timeouts {
+    /// The longest time that a node needs for an operation.
+    fn operation_time(&self) -> Duration {
         let operation = Duration::from_secs(1).checked_div(self.node_capacity).unwrap_or_default();
         // Every node may get a replica.
-        let operation = operation * write_cost_percent(self.nodes).max(100) / 100;
+        operation * write_cost_percent(self.nodes).max(100) / 100
+    }
+
+    /// The shortest wait of writes that counts as an outage: [`OUTAGE_MIN_NS`], or as long as a write can take without
+    /// a fault, rounded up to 50 ms.
+    ///
+    /// Such a write asks the wrong node first, waits in the leader's queue, waits for an append in flight, and is then
+    /// replicated. That makes four round trips. A node refuses a write instead of queueing it for long.
+    pub(crate) fn outage_min_ns(&self) -> u64 {
+        const STEP_NS: u64 = 50_000_000;
+        let operation = self.operation_time();
+        let queued = self.timeouts().serve.max(operation * 4).min(operation * self.clients.into());
+        let write_ns = 8 * self.max_latency_ns() + 4 * self.flush_latency_ns + nanos(queued);
+        write_ns.next_multiple_of(STEP_NS).max(OUTAGE_MIN_NS)
+    }
+
+    /// The timeouts of clients and nodes.
+    pub(crate) fn timeouts(&self) -> Timeouts {
+        let operation = self.operation_time();
         let latency = Duration::from_nanos(self.max_latency_ns());
         let hop = latency + Duration::from_nanos(self.flush_latency_ns);
         let timeouts = Timeouts::of(hop, operation);

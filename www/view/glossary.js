@@ -40,7 +40,10 @@ const WORDS = [
   ['seed', 'the number from which all random choices follow: latencies, timeouts, client requests'],
   ['rerun', 'the same scenario again, with another seed'],
   ['tombstone', 'what remains of a destroyed replica, so that no late message recreates it'],
-  ['outage', '250 ms or more in which a write to a range is waiting, and none is acknowledged'],
+  [
+    'outage',
+    '250 ms or more in which a write to a range is waiting, and none is acknowledged; more if ordinary writes take that long',
+  ],
   [
     'latency',
     'the time from a request to its reply, including retries; the median of the last second',

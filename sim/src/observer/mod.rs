@@ -55,11 +55,11 @@ pub(crate) struct Observer {
 
 impl Observer {
     pub(crate) fn new(cluster: &Cluster, checked: bool) -> Self {
+        let options = &cluster.options;
+        let mut history = ClusterHistory::new(options.key_space(), options.starts_asleep());
+        history.outages.clients.outage_min_ns = options.outage_min_ns();
         Self {
-            history: ClusterHistory::new(
-                cluster.options.key_space(),
-                cluster.options.starts_asleep(),
-            ),
+            history,
             traffic: TrafficCounts::default(),
             servable_ranges: ServableRanges::default(),
             state: StateReporter::default(),

@@ -397,7 +397,9 @@ impl fmt::Display for UnmetCondition {
                 write!(f, "{node} is paused and must be resumed")
             }
             Self::Node(node, _) => write!(f, "{node} is down and must be restarted"),
-            Self::UnwrittenKeys(left) => write!(f, "{left} keys are not written yet"),
+            Self::UnwrittenKeys(left) => {
+                write!(f, "{left} of the keys up to last_key are not written yet")
+            }
             Self::NotHot(shard) => write!(f, "{shard} is not hot yet"),
             Self::Placement(Work::Split) => f.write_str("shard_a is still being split"),
             Self::Placement(Work::Copy(to)) => write!(f, "shard_b is still being copied to {to}"),

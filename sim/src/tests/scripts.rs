@@ -63,7 +63,8 @@ fn a_script_that_times_out_says_what_it_waited_for() {
         ("crash leader of shard_b", missing_shard),
         ("after 1 s pause follower of shard_b", missing_shard),
         ("when role_changed crash leader of shard_b", missing_shard),
-        ("drop_message vote n4 n5", "the election or the message that line 2 needs"),
+        ("drop_message vote n4 n5", "the message that line 2 needs"),
+        ("crash n2\ncrash leader", "the election that line 3 needs"),
     ] {
         let mut run = Simulation::new(&Options::seeded(7)).expect("the defaults are valid");
         let script = Script::parse(&format!("crash leader\n{line}")).expect("the script is valid");

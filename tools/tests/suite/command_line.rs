@@ -17,7 +17,7 @@ fn replay(file: &[u8]) -> (TempDir, Command) {
 }
 
 /// Runs the program. Returns its exit code, its output and its errors.
-fn run(file: &[u8], options: &[&str]) -> (Option<i32>, String, String) {
+pub(crate) fn run(file: &[u8], options: &[&str]) -> (Option<i32>, String, String) {
     let (_folder, mut command) = replay(file);
     let output = command.args(options).output().expect("the program starts");
     let text = |bytes: Vec<u8>| String::from_utf8(bytes).expect("it prints UTF-8");

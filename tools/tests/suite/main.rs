@@ -6,4 +6,5 @@
 mod command_line;
 mod flights;
 mod hostile;
+mod summary;
 mod swarm;

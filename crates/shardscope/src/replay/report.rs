@@ -5,7 +5,7 @@ use shardscope_engine::cluster::{RunOptions as _, SimulatedCluster as _};
 use shardscope_engine::history::OperationCounts;
 use shardscope_runtime::time_text::{milliseconds, seconds, span};
 use shardscope_sim::view::{
-    Handover, Interruption, InterruptionKind, OUTAGE_MIN_NS, Slowdown, View,
+    Handover, Interruption, InterruptionKind, SleepingRangeView, Slowdown, View,
 };
 use shardscope_sim::{
     Command, CommandResult, Event, EventKind, Report, RequestResult, Script, Simulation, Time,
@@ -159,17 +159,22 @@ pub(super) fn describe_run(run: &Simulation) -> String {
 /// Prints the outages, the inferred times without a leader, and the slowdowns.
 pub(super) fn print_observations(run: &Simulation) {
     let (all, now_ns) = (run.interruptions(), run.time().as_nanos());
-    let outages = all.iter().filter(|one| one.is_measured());
-    match Interruption::worst(outages.clone(), now_ns) {
-        Some(worst) => {
+    if !run.history().has_writes() {
+        println!("  write outages: not measured, no writes were attempted");
+    } else if !all.iter().any(Interruption::is_failure) {
+        let shortest = milliseconds(run.history().clients.outage_min_ns, 0);
+        println!("  write outages: none of {shortest} or more");
+    }
+    for (kind, name) in [
+        (InterruptionKind::Outage, "write outages"),
+        (InterruptionKind::NoLeader, "times without a working leader"),
+    ] {
+        let own = all.iter().filter(|one| one.kind == kind);
+        if let Some(worst) = Interruption::worst(own.clone(), now_ns) {
             let so_far = if worst.is_open() { " so far" } else { "" };
             let longest = span(worst.lasted_ns(now_ns)).replace('\u{a0}', " ");
-            println!("  write outages: {}, longest {longest}{so_far}", outages.count());
+            println!("  {name}: {}, longest {longest}{so_far}", own.count());
         }
-        None if run.history().has_writes() => {
-            println!("  write outages: none of {} or more", milliseconds(OUTAGE_MIN_NS, 0));
-        }
-        None => println!("  write outages: not measured, no writes were attempted"),
     }
     let observations = Report::observations(run);
     for (at_ns, text) in observations.iter().take(LINES_MAX) {
@@ -193,6 +198,10 @@ pub(super) fn print_end(run: &Simulation) {
         let state = if is_frozen { " (frozen for a merge)" } else { "" };
         println!("  {} {}: {}{state}", row.name, range.unwrap_or_default(), row.cells.join(" "));
     }
+    for SleepingRangeView { first, last, shards } in &view.sleeping_ranges {
+        let noun = if *shards == 1 { "shard" } else { "shards" };
+        println!("  [{first}..{last}]: {shards} sleeping {noun}");
+    }
     let stopped: Vec<&str> = view.nodes.iter().filter(|n| !n.is_up()).map(|n| &*n.name).collect();
     if !stopped.is_empty() {
         println!("  not running: {}", stopped.join(" "));
@@ -211,8 +220,8 @@ pub(super) fn print_end(run: &Simulation) {
     {
         println!("  last cancelled merge, at {}: {}", last.time, last.kind);
     }
-    if !view.placement_note.is_empty() {
-        println!("  placement: {}", view.placement_note);
+    for note in view.proposals.iter().chain([&view.placement_note]).filter(|it| !it.is_empty()) {
+        println!("  placement: {note}");
     }
 }
 

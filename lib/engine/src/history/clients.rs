@@ -1,8 +1,8 @@
 //! Measures outages as clients observe them. This reads only their operations and the shard boundaries, and knows
 //! nothing of leaders or faults.
 //!
-//! A range has an outage while a write to it is waiting and none is acknowledged, if that lasts for [`OUTAGE_MIN_NS`]
-//! or longer. If all waiting writes give up, the outage ends, unless another write follows within that time. A client
+//! A range has an outage while a write to it is waiting and none is acknowledged, if that lasts for
+//! [`ClientHistory::outage_min_ns`] or longer. If all waiting writes give up, the outage ends, unless another write follows within that time. A client
 //! that backs off, or waits in a long queue, can cause an outage although its shard has a leader.
 //!
 //! After a merge, the two ranges become one with the next acknowledgement, which ends the outages of both. If no write
@@ -19,6 +19,8 @@ use crate::view::{Interruption, InterruptionKind, OUTAGE_MIN_NS, Slowdown};
 
 /// The operations of all clients.
 pub struct ClientHistory {
+    /// The shortest wait that is an outage: [`OUTAGE_MIN_NS`], unless an ordinary write of this cluster can take longer.
+    pub outage_min_ns: u64,
     /// By client and serial number.
     pending: LiteMap<(ClientId, u64), Pending>,
     /// The ranges of all shards, in order.
@@ -73,8 +75,8 @@ struct RangeWrites {
 
 impl RangeWrites {
     /// The ongoing outage, or the last abandoned one.
-    fn outage(&self, now_ns: u64) -> Option<Interruption> {
-        let lasts = self.waiting > 0 && now_ns >= self.since_ns + OUTAGE_MIN_NS;
+    fn outage(&self, now_ns: u64, min_ns: u64) -> Option<Interruption> {
+        let lasts = self.waiting > 0 && now_ns >= self.since_ns + min_ns;
         (lasts || self.abandoned_ns.is_some()).then(|| Interruption {
             kind: InterruptionKind::Outage,
             first: self.keys.start.0,
@@ -87,8 +89,8 @@ impl RangeWrites {
     }
 
     /// Sets the number of waiting writes, without counting an acknowledgement.
-    fn leave(&mut self, waiting: usize, now_ns: u64) {
-        if waiting == 0 && self.outage(now_ns).is_some() {
+    fn leave(&mut self, waiting: usize, now_ns: u64, min_ns: u64) {
+        if waiting == 0 && self.outage(now_ns, min_ns).is_some() {
             self.abandoned_ns.get_or_insert(now_ns);
         }
         self.waiting = waiting;
@@ -98,6 +100,7 @@ impl RangeWrites {
 impl ClientHistory {
     pub(super) fn new(keys: KeyRange) -> Self {
         Self {
+            outage_min_ns: OUTAGE_MIN_NS,
             pending: LiteMap::new(),
             ranges: vec![RangeWrites {
                 keys,
@@ -145,7 +148,7 @@ impl ClientHistory {
     pub fn abandon(&mut self, now_ns: u64) {
         self.throughput.advance(now_ns, self.pending.len());
         self.pending.clear();
-        self.ranges.iter_mut().for_each(|range| range.leave(0, now_ns));
+        self.ranges.iter_mut().for_each(|range| range.leave(0, now_ns, self.outage_min_ns));
     }
 
     /// Excludes the time that writes have waited so far from any outage.
@@ -165,9 +168,9 @@ impl ClientHistory {
         let Some(at) = written.map(|key| self.position(key)) else { return };
         self.attempted_ns = Some(now_ns);
         let range = &mut self.ranges[at];
-        let continues = range.abandoned_ns.is_some_and(|ns| now_ns < ns + OUTAGE_MIN_NS);
+        let continues = range.abandoned_ns.is_some_and(|ns| now_ns < ns + self.outage_min_ns);
         if range.waiting == 0 && !continues {
-            self.ended.extend(range.outage(now_ns));
+            self.ended.extend(range.outage(now_ns, self.outage_min_ns));
             range.since_ns = now_ns;
         }
         (range.waiting, range.abandoned_ns) = (range.waiting + 1, None);
@@ -193,10 +196,10 @@ impl ClientHistory {
             let range = &mut self.ranges[at];
             if outcome == OperationOutcome::Ok {
                 let ended = |open| Interruption { to_ns: Some(now_ns), ..open };
-                self.ended.extend(range.outage(now_ns).map(ended));
+                self.ended.extend(range.outage(now_ns, self.outage_min_ns).map(ended));
                 (range.since_ns, self.acknowledged_ns) = (now_ns, Some(now_ns));
             }
-            range.leave(range.waiting - 1, now_ns);
+            range.leave(range.waiting - 1, now_ns, self.outage_min_ns);
             self.attempted_ns = Some(now_ns);
             if outcome == OperationOutcome::Ok {
                 while self.join(at + 1, now_ns) {}
@@ -227,7 +230,7 @@ impl ClientHistory {
         for range in [left, right] {
             let ended =
                 |one: Interruption| Interruption { to_ns: one.to_ns.or(Some(now_ns)), ..one };
-            self.ended.extend(range.outage(now_ns).map(ended));
+            self.ended.extend(range.outage(now_ns, self.outage_min_ns).map(ended));
         }
         self.ranges.remove(at);
         let (keys, waiting) =
@@ -251,7 +254,11 @@ impl ClientHistory {
         for (half, keys) in self.ranges[at..].iter_mut().zip([left, right]) {
             let written = self.pending.values().filter_map(|pending| pending.written);
             half.keys = keys;
-            half.leave(written.filter(|key| keys.contains(*key)).count(), now_ns);
+            half.leave(
+                written.filter(|key| keys.contains(*key)).count(),
+                now_ns,
+                self.outage_min_ns,
+            );
         }
     }
 
@@ -263,7 +270,8 @@ impl ClientHistory {
 
     /// All outages, without explanations.
     pub(super) fn outages(&self, now_ns: u64) -> Vec<Interruption> {
-        let newest = self.ranges.iter().filter_map(|range| range.outage(now_ns));
+        let newest =
+            self.ranges.iter().filter_map(|range| range.outage(now_ns, self.outage_min_ns));
         self.ended.items.iter().copied().chain(newest).collect()
     }
 

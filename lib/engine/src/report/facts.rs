@@ -36,6 +36,7 @@ pub(super) struct Clients {
     pub(super) counts: OperationCounts,
     pub(super) longest_wait_ns: u64,
     pub(super) has_written: bool,
+    pub(super) outage_min_ns: u64,
 }
 
 impl Facts {
@@ -85,6 +86,7 @@ impl Facts {
                 counts: history.clients.counts,
                 longest_wait_ns: run.longest_wait_ns(),
                 has_written: history.has_writes(),
+                outage_min_ns: history.clients.outage_min_ns,
             }),
             lease_ns: run.options().elections().map(|settings| settings.lease_ns()),
             remarks: [why, omitted, first_kept].into_iter().flatten().collect(),

@@ -5,7 +5,7 @@ use super::facts::{Clients, Facts};
 use super::text::{ROWS_MAX, VIOLATIONS_MAX, counted, left_out, table};
 use crate::history::OperationCounts;
 use crate::time_text::{clock, span};
-use crate::view::{Interruption, OUTAGE_MIN_NS};
+use crate::view::Interruption;
 use shardscope_runtime::order::Order;
 
 /// First and last key, whether it was measured, and all such interruptions.
@@ -28,7 +28,7 @@ impl Facts {
             ),
         });
         if let Some(clients) = &self.clients {
-            let shortest = span(OUTAGE_MIN_NS);
+            let shortest = span(clients.outage_min_ns);
             text.push(match (clients.has_written, self.failures.iter().any(Interruption::is_measured)) {
                 (false, _) => "No writes were attempted, so no outage could be measured.".into(),
                 (_, false) => format!("No outage was measured: no write waited for {shortest} while its range acknowledged none."),

@@ -283,7 +283,10 @@ impl Script {
                 }
                 NextStep::WaitForEvent if simulation.log().time() >= since + limit => {
                     let limit_ms = u64::try_from(limit.as_millis()).unwrap_or(u64::MAX);
-                    let state = simulation.view_with(false).placement_note;
+                    let view = simulation.view_with(false);
+                    let mut reasons = vec![view.phase.waiting_for, view.placement_note];
+                    reasons.retain(|it| !it.is_empty());
+                    let state = reasons.join("; ");
                     let what = runner.waiting_for(simulation);
                     return Err(Error::TimedOut { what, limit_ms, state });
                 }

@@ -37,8 +37,8 @@ pub(crate) struct ScriptRunner {
     has_matched: bool,
     /// How long the next step has waited for replicas to catch up.
     waited: Duration,
-    /// Whether the last step was a phase. The next step waits for its end.
-    is_in_phase: bool,
+    /// The line of the last step, if that was a phase. The next step waits for its end.
+    phase_line: Option<u32>,
     /// Pairs of nodes that were exchanged by a [`NodeBinding`], in order.
     exchanged: Vec<(NodeId, NodeId)>,
     /// The waits for events since the last command.
@@ -72,7 +72,7 @@ impl ScriptRunner {
             seen: simulation.log().moment().event,
             has_matched: false,
             waited: Duration::ZERO,
-            is_in_phase: false,
+            phase_line: None,
             exchanged: Vec::new(),
             waits: Vec::new(),
             is_known_late: false,
@@ -82,7 +82,7 @@ impl ScriptRunner {
     /// What the next step waits for, in words.
     pub(crate) fn waiting_for(&self, simulation: &impl SimulatedCluster) -> String {
         let Some(step) = self.steps.front().filter(|_| !self.awaits_phase()) else {
-            return "the end of a phase".into();
+            return format!("the end of the phase in line {}", self.phase_line.unwrap_or(0));
         };
         let line = step.line;
         if let Some(event) = step.when.as_ref().filter(|_| !self.has_matched) {
@@ -95,7 +95,8 @@ impl ScriptRunner {
             {
                 format!("line {line} names {shard}, but a split that creates it")
             }
-            _ => format!("the election or the message that line {line} needs"),
+            Some(_) => format!("the election that line {line} needs"),
+            None => format!("the message that line {line} needs"),
         }
     }
 
@@ -104,13 +105,13 @@ impl ScriptRunner {
         // A caption may belong to an event of the phase itself.
         let is_independent =
             |step: &ScriptStep| step.at_ns.is_some() || step.when.is_some() && step.is_narration();
-        self.is_in_phase && !self.steps.front().is_some_and(is_independent)
+        self.phase_line.is_some() && !self.steps.front().is_some_and(is_independent)
     }
 
     /// When the next step will have waited for its event for `patience`. `None` if it waits for something else.
     pub(super) fn event_deadline(&self, patience: Duration) -> Option<Time> {
         let event = self.steps.front()?.when.as_ref()?;
-        (!self.has_matched && !self.is_in_phase && event.name != PHASE_END)
+        (!self.has_matched && self.phase_line.is_none() && event.name != PHASE_END)
             .then(|| self.since + patience)
     }
 
@@ -156,7 +157,7 @@ impl ScriptRunner {
             if simulation.is_in_phase() {
                 return NextStep::WaitForEvent;
             }
-            (self.is_in_phase, self.since) = (false, simulation.log().time());
+            (self.phase_line, self.since) = (None, simulation.log().time());
         }
         if let Some(waits) = self.wait_for_copies(simulation) {
             return waits;
@@ -197,7 +198,7 @@ impl ScriptRunner {
             self.steps[0] = rest;
             (self.since, self.seen, self.has_matched) =
                 (at, simulation.log().moment().event, false);
-            self.is_in_phase = true;
+            self.phase_line = Some(earlier.line);
             return NextStep::Run(earlier);
         }
         let mut step = self.steps.pop_front().expect("it was just seen");
@@ -222,7 +223,8 @@ impl ScriptRunner {
         let has_waited = binding.is_some() || message.is_some();
         self.since = if has_waited { simulation.log().time() } else { at };
         self.seen = simulation.log().moment().event;
-        self.is_in_phase = matches!(step.command, Some(Command::NextPhase | Command::Phase { .. }));
+        let is_phase = matches!(step.command, Some(Command::NextPhase | Command::Phase { .. }));
+        self.phase_line = is_phase.then_some(line);
         NextStep::Run(step)
     }
 
@@ -254,7 +256,7 @@ impl ScriptRunner {
         if self.has_matched {
             let (from_ns, to_ns) = (self.since.as_nanos(), log.time().as_nanos());
             // Replays follow the phases by themselves.
-            if from_ns < to_ns && !self.is_in_phase && matcher.name != PHASE_END {
+            if from_ns < to_ns && self.phase_line.is_none() && matcher.name != PHASE_END {
                 self.waits.push(EventWait { event: matcher.clone(), from_ns, to_ns });
             }
             self.since = log.time();

@@ -4,7 +4,8 @@ use serde::{Deserialize, Serialize};
 
 use super::Outage;
 
-/// Writes that wait for this long without any acknowledgement are an outage. A shorter wait is latency.
+/// Writes that wait for this long without any acknowledgement are an outage. A shorter wait is latency. A simulated
+/// cluster whose ordinary writes can take longer has a higher limit.
 pub const OUTAGE_MIN_NS: u64 = 250_000_000;
 
 /// An interval in which a key range took no writes.
