@@ -24,7 +24,7 @@ pub(crate) fn fault(run: &Simulation, ledger: &Ledger) -> Option<String> {
             Command::Split { .. } | Command::Move { .. } | Command::TransferLeader { .. }
         )
     })?;
-    let outages = ledger.oracle.gaps(now_ns);
+    let outages = ledger.oracle.gaps(run);
     let is_fair = |figures, end_ns: u64| {
         ledger.performance_until(end_ns) == figures
             && outages.iter().all(|it| {

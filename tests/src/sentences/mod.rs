@@ -82,7 +82,7 @@ pub fn check_interruptions(
 ) -> SentenceCheck {
     let mut check = SentenceCheck::default();
     let replayed = replay(recording, 1, |run, ledger| {
-        Outages::new(&ledger.oracle, run.time().as_nanos(), &mut check).check_list(&list(run));
+        Outages::new(&ledger.oracle, run, &mut check).check_list(&list(run));
     });
     check.failures.extend(replayed.err());
     check
@@ -95,7 +95,7 @@ fn check_changed_views(recording: &Recording, looks: u64, change: fn(&mut View))
         let mut view = run.view_with(false);
         change(&mut view);
         claims::compare(&view, ledger, &mut check);
-        let mut outages = Outages::new(&ledger.oracle, view.time_ns, &mut check);
+        let mut outages = Outages::new(&ledger.oracle, run, &mut check);
         outages.check_list(&run.interruptions());
         outages.check_faults(&view, &run.interruptions());
         outages.check_view(&view);

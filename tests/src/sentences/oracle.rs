@@ -5,9 +5,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
-use shardscope_sim::{ClientId, Event, EventKind, OperationOutcome, ShardId};
+use shardscope_engine::cluster::SimulatedCluster as _;
+use shardscope_sim::{ClientId, Event, EventKind, OperationOutcome, ShardId, Simulation};
 
-/// The shortest outage, as the docs state it.
+/// The shortest outage in a cluster with fast writes, as the docs state it.
 pub(crate) const SHORTEST_NS: u64 = 250_000_000;
 
 /// An outage of some keys.
@@ -149,10 +150,11 @@ impl Oracle {
     }
 
     /// The outages of each piece, including those from when it was part of a larger range.
-    pub(crate) fn gaps(&self, now_ns: u64) -> Vec<Gap> {
+    pub(crate) fn gaps(&self, run: &Simulation) -> Vec<Gap> {
+        let (now_ns, shortest_ns) = (run.time().as_nanos(), run.history().clients.outage_min_ns);
         self.ranges()
             .into_iter()
-            .flat_map(|(first, last)| self.gaps_of(first, last, now_ns))
+            .flat_map(|(first, last)| self.gaps_of(first, last, now_ns, shortest_ns))
             .collect()
     }
 
@@ -180,7 +182,7 @@ impl Oracle {
         (waits, acknowledged)
     }
 
-    fn gaps_of(&self, first: u64, last: u64, now_ns: u64) -> Vec<Gap> {
+    fn gaps_of(&self, first: u64, last: u64, now_ns: u64, shortest_ns: u64) -> Vec<Gap> {
         let (mut waits, acknowledged) = self.waits_beside(first);
         waits.dedup_by(|next, busy| {
             let overlaps = next.0 < busy.1;
@@ -202,11 +204,11 @@ impl Oracle {
                     };
                     acknowledged.binary_search(&ns).is_err()
                         && !self.joins.iter().any(is_between)
-                        && gap.from_ns < ns + SHORTEST_NS
+                        && gap.from_ns < ns + shortest_ns
                 };
                 match gaps.last_mut().filter(|before| before.to_ns.is_some_and(continues)) {
                     Some(before) => before.to_ns = to_ns,
-                    None if gap.length_ns(now_ns) >= SHORTEST_NS => gaps.push(gap),
+                    None if gap.length_ns(now_ns) >= shortest_ns => gaps.push(gap),
                     None => {}
                 }
             }

@@ -20,8 +20,8 @@ pub(crate) struct Outages<'a> {
 }
 
 impl<'a> Outages<'a> {
-    pub(crate) fn new(oracle: &'a Oracle, now_ns: u64, check: &'a mut SentenceCheck) -> Self {
-        Self { oracle, gaps: oracle.gaps(now_ns), now_ns, check }
+    pub(crate) fn new(oracle: &'a Oracle, run: &Simulation, check: &'a mut SentenceCheck) -> Self {
+        Self { oracle, gaps: oracle.gaps(run), now_ns: run.time().as_nanos(), check }
     }
 
     fn expect(&mut self, is_true: bool, claim: impl FnOnce() -> String) {
