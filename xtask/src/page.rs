@@ -26,7 +26,7 @@ const CLIENTS: &str = "shardscope-clients";
 /// Keeps the published module within its budget, at some cost in speed. These flags follow those of
 /// `.cargo/config.toml`, and so replace them.
 const LESS_INLINING: &str = "target.wasm32-unknown-unknown.rustflags=\
-    ['-Cllvm-args=--inline-threshold=20', '-Cllvm-args=--inlinehint-threshold=60', '-Cllvm-args=--unroll-threshold=0']";
+    ['-Cllvm-args=--inline-threshold=10', '-Cllvm-args=--inlinehint-threshold=45', '-Cllvm-args=--unroll-threshold=0']";
 
 /// How the page's wasm is built.
 #[derive(Clone, Copy, PartialEq)]

@@ -51,8 +51,11 @@ const WASM_FEATURES: [&str; 8] = [
 ];
 
 /// The passes of wasm-opt. Inlining would make the instances of a generic function less alike, and the download larger.
-const WASM_PASSES: [&str; 4] = [
+/// The second round saves about 3 kB.
+const WASM_PASSES: [&str; 6] = [
     "-O2",
+    "-O2",
+    "--shrink-level=1",
     "--one-caller-inline-max-function-size=0",
     "--always-inline-max-function-size=1",
     "--reorder-functions-by-name",
