@@ -23,7 +23,7 @@ const RECENT: Duration = Duration::from_secs(8);
 #[derive(Default)]
 pub(crate) struct SplitSendsNoData {
     /// The replicas that a split has created, while their shards have their whole logs.
-    born: Vec<(ShardId, ReplicaId)>,
+    born: Vec<(ShardId, ReplicaId, NodeId)>,
     /// For each shard, the replica that has purged an entry; `None` if there are several.
     purged: LiteMap<ShardId, Option<ReplicaId>>,
     installed_at: LiteMap<NodeId, Time>,
@@ -44,12 +44,14 @@ impl Property for SplitSendsNoData {
                 if self.installed_at.get(&node).is_none_or(|at| event.time.since(*at) > RECENT) =>
             {
                 *compared += 1;
-                self.born.extend(child.member_on(node).map(|it| (child.shard, it.replica)));
+                self.born.extend(child.member_on(node).map(|it| (child.shard, it.replica, node)));
             }
+            // The node may come back without the split, or with an old disk.
+            EventKind::NodeCrashed { node, .. } => self.born.retain(|it| it.2 != node),
             EventKind::SnapshotInstalled { node, shard, replica, keys, .. } => {
                 self.installed_at.insert(node, event.time);
                 // The installation purges the replica's own log.
-                if self.born.contains(&(shard, replica))
+                if self.born.contains(&(shard, replica, node))
                     && self.purged.get(&shard).is_none_or(|by| *by == Some(replica))
                 {
                     return Err(format!(
