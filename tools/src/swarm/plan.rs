@@ -59,6 +59,8 @@ pub struct RunPlan {
     pub shards_max: usize,
     /// Whether shards change and change back while messages wait.
     pub races: bool,
+    /// Whether the new shard of a split is split again, while a follower lags.
+    pub splits_twice: bool,
     /// Whether shards are merged.
     pub merges: bool,
     /// Whether some machines are sick all the time, instead of the other faults.

@@ -1,7 +1,7 @@
 //! Races in which a message waits while the state that it refers to changes and changes back. A receiver that mistakes
 //! the new state for the old one has an ABA problem. In another race, a leader fails while writes pass its split.
 
-use shardscope_sim::{Command, NodeId, Traffic};
+use shardscope_sim::{Command, Key, NodeId, ShardId, Traffic};
 
 use super::fault::REPLICA_MESSAGES;
 use super::run::Trigger;
@@ -47,6 +47,29 @@ impl Race {
             trigger: Some(trigger_for(revert_event)),
         };
         Some(Self { begin: vec![Command::Hold(traffic), change], then: vec![revert, release] })
+    }
+
+    /// Splits a shard, and then its new shard, before a follower hears of the first split.
+    pub(super) fn two_splits(targets: &mut Targets<'_>) -> Option<Self> {
+        let (node, shard) = targets.replica()?;
+        let now = targets.view.shards.iter().find(|s| s.id == shard.0)?;
+        let leader = now.leader.map(NodeId).filter(|leader| *leader != node)?;
+        let third = Some((now.last - now.first + 1) / 3).filter(|keys| *keys > 0)?;
+        // The second split is refused if placement has skipped ids.
+        let child = ShardId(targets.view.shards.iter().map(|s| s.id).max()? + 1);
+        let traffic = Traffic::between(leader, node).of_shard(shard);
+        let split = |shard, thirds| Command::Split { shard, key: Key(now.first + thirds * third) };
+        let after = |event, command| RaceStep {
+            command,
+            trigger: Some(Trigger { event, shard: Some(child) }),
+        };
+        Some(Self {
+            begin: vec![Command::Hold(traffic), split(shard, 1)],
+            then: vec![
+                after("placement_reached", split(child, 2)),
+                after("split_applied", Command::Release(traffic)),
+            ],
+        })
     }
 
     /// Crashes or deposes the leader between the proposal of a split and the first writes of the new shard.

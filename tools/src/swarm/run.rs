@@ -344,6 +344,13 @@ impl Runner {
             return self.merge_shards();
         }
         let view = self.simulation.view_of_all_messages();
+        if self.plan.splits_twice
+            && view.shards.len() < self.plan.shards_max
+            && self.rng.chance(1, 3)
+        {
+            let mut targets = Targets { rng: &mut self.rng, view: &view, focus: None };
+            return Race::two_splits(&mut targets).and_then(|race| self.carry_out_race(race));
+        }
         if self.plan.races && self.rng.chance(3, 4) {
             let mut targets = Targets { rng: &mut self.rng, view: &view, focus: self.plan.focus };
             return Race::draw(&mut targets).and_then(|race| self.carry_out_race(race));
