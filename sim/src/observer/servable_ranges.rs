@@ -1,8 +1,8 @@
 //! Which keys the cluster can serve, whether clients use them or not. The checker for response times needs
 //! this.
 //!
-//! A key can be served if some replica of its shard can be elected and commit. That replica is healthy and
-//! applies entries, reaches a quorum of healthy voters of the newest membership in its log, and its log is at
+//! A key can be served if some replica of its shard can be elected and commit. That replica votes or leads, is healthy
+//! and applies entries, reaches a quorum of healthy voters of the newest membership in its log, and its log is at
 //! least as long as theirs. A replica is healthy if it is initialized and has no stuck snapshot, and its node runs,
 //! flushes in reasonable time and reaches clients. A disk that is too slow for an election does no harm while the shard
 //! has a leader. The keys of a frozen shard also need the left shard, whose log decides the merge.
@@ -224,7 +224,10 @@ fn can_serve(cluster: &Cluster, replicas: &[&ReplicaStatus]) -> bool {
         };
         let node = cluster.node(address.node).ok();
         let membership = node.and_then(|node| node.newest_membership(address.shard));
-        membership.is_some_and(|membership| has_quorum(&membership, is_live))
+        membership.is_some_and(|membership| {
+            let is_voter = membership.voter_ids().any(|voter| voter == address.replica);
+            (is_voter || candidate.status.leads()) && has_quorum(&membership, is_live)
+        })
     };
     healthy.iter().any(|candidate| !candidate.status.is_apply_held && can_lead(candidate))
 }

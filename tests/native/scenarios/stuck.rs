@@ -181,6 +181,20 @@ fn a_voter_is_not_removed_while_the_others_cannot_store_entries() {
     world.assert_recovers();
 }
 
+/// The checker of `T1` must not count on the learner, which cannot be elected.
+#[test]
+fn no_answer_is_due_while_the_only_voter_cannot_apply() {
+    let mut world = World::idle();
+    world.move_to(A, &[N1], &[N2]);
+    world.settle();
+    world.submit(Command::HoldApply { node: N1, shard: A });
+    let start = world.event_count();
+    world.submit(Command::Load { on: true });
+    world.advance_ms(10_000);
+    assert!(waits(&world, start)[0].0 > WAIT_MAX);
+    world.assert_safe();
+}
+
 /// Given a leader whose disk is held: it commits with the disks of its followers, so none of them
 /// is removed.
 #[test]
