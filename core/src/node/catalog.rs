@@ -178,8 +178,8 @@ impl Node {
         let context = &self.0.context;
         let held = self.replica(shard);
         let here = held.clone().filter(|held| held.address() == address);
-        // Its loss is already on record, and a second event would seem to be about its successor.
-        let is_replaced = held.is_some() && rows::is_damaged(&context.disk, replica);
+        // An event would seem to be about the replica that the node still runs.
+        let holds_another = held.is_some() && here.is_none();
         let has_older = held.is_some_and(|held| held.address().replica < replica);
         let descriptor = here.as_ref().and_then(Replica::descriptor);
         let epoch = descriptor.map_or_else(Epoch::default, |d| d.epoch);
@@ -192,7 +192,7 @@ impl Node {
         plant!(RemovedReplicaStays => let needs_tombstone = false);
         let mut batch = NodeBatch::default();
         if needs_tombstone {
-            if !is_replaced {
+            if !holds_another {
                 self.remove_replica(address, epoch);
             }
             batch.delete_range(replica.rows());

@@ -43,13 +43,15 @@ fn sender(conf_ver: u64) -> Option<Sender> {
 }
 
 /// If a node is ordered to destroy a newer replica that it never had, the older one keeps its data, and no
-/// late message creates the newer one.
+/// late message creates the newer one. No event suggests that the node has lost the shard.
 #[test]
 fn destroying_an_unknown_replica_keeps_the_older_one() {
     let cluster = new_cluster();
     on_first_node(&cluster, |node| {
         let address = ReplicaAddress { node: node.id(), shard: A, replica: NEW };
+        let seq = node.0.context.trace.seq();
         drop(node.destroy(address));
+        assert_eq!(node.0.context.trace.seq(), seq);
         assert!(is_live(node));
         assert_eq!(node.admit(A, OLD, sender(2)), Admission::Admitted);
         assert!(is_live(node));
