@@ -476,6 +476,18 @@ impl Options {
                  election is in progress; or 0 for never"
             ));
         }
+        // A leader cancels an append after three quarters of a heartbeat interval (OpenRaft:
+        // `RPCOption::soft_ttl`). If every reply took longer, nothing would ever commit. The round
+        // trip gets two thirds of the interval, the disk the rest.
+        let one_way_ns = self.max_latency_ns();
+        let longest_ns = self.heartbeat_ms.saturating_mul(1_000_000) / 3;
+        if one_way_ns > longest_ns && self.plant != Some(Plant::FarLatencyNotChecked) {
+            return bad(format!(
+                "the sum of link_latency_ns, link_jitter_ns and far_latency_ns must be at most \
+                 {longest_ns}, not {one_way_ns}, so that a round trip fits into three quarters of a \
+                 heartbeat interval; or raise heartbeat_ms and election_timeout_ms"
+            ));
+        }
         let longest_ns = self.longest_flush_ns();
         if self.flush_latency_ns > longest_ns {
             return bad(format!(
@@ -538,18 +550,6 @@ impl Options {
         };
         if !self.client_keys.iter().all(fits) {
             return bad("client_keys must be (first, last) keys of the key space");
-        }
-        // A leader cancels an append after three quarters of a heartbeat interval (OpenRaft:
-        // `RPCOption::soft_ttl`). If every reply took longer, nothing would ever commit. The round
-        // trip gets two thirds of the interval, the disk the rest.
-        let one_way_ns = self.max_latency_ns();
-        let longest_ns = self.heartbeat_ms.saturating_mul(1_000_000) / 3;
-        if one_way_ns > longest_ns && self.plant != Some(Plant::FarLatencyNotChecked) {
-            return Err(Error::Options(format!(
-                "the sum of link_latency_ns, link_jitter_ns and far_latency_ns must be at most \
-                 {longest_ns}, not {one_way_ns}, so that a round trip fits into three quarters of a \
-                 heartbeat interval; or raise heartbeat_ms and election_timeout_ms"
-            )));
         }
         Ok(())
     }
