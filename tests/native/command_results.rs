@@ -51,6 +51,23 @@ fn a_transfer_that_is_replaced_in_time_is_never_ordered() {
     assert_eq!(events.iter().filter(|it| it.kind.name() == "transfer_started").count(), 1);
 }
 
+/// The second transfer waits until placement stops watching the first one. Meanwhile, the move makes its target lead.
+#[test]
+fn a_transfer_that_a_move_has_carried_out_is_not_called_cancelled() {
+    let script = "cut n1 n2 kind=transfer; transfer_leader shard_a n2; after 100 ms transfer_leader shard_a n3; \
+                  move shard_a n3; after 2 s crash n3; after 10 s restart n3; wait 10 s";
+    assert_results(script, &["replaced", "done", "done"]);
+}
+
+/// Waking takes longer than placement waits for the leader, and the shard sleeps again before a dead member times out.
+#[test]
+fn a_dead_member_does_not_hold_up_the_move_of_a_sleeping_shard() {
+    let script = "option voters = 5; option heartbeat_ms = 200; option election_timeout_ms = 600, 1200; \
+                  option sleep_after_ms = 1200; after 5 s crash n2; slow_disk n1 100 ms; slow_disk n3 100 ms; \
+                  slow_disk n4 100 ms; after 10 s move shard_a n1 n3 n4; wait 5 s";
+    assert_eq!(results(&run(&Options::default(), script)), ["done"]);
+}
+
 #[test]
 fn a_transfer_that_placement_cannot_see_is_not_called_cancelled() {
     let hidden = "transfer_leader shard_a n2; when transfer_started cut_off n1 from=placement; \

@@ -153,6 +153,9 @@ impl State {
 
     pub(super) fn record_step(&mut self, shard: ShardId, step: PlacementStep) {
         self.update_driver(shard, |driver| driver.note = format!("{shard}: {step}"));
+        if let PlacementStep::Transfer { to } = step {
+            self.record_transfer_order(shard, to);
+        }
         self.trace.record(EventKind::PlacementStep { shard, step });
     }
 
@@ -212,9 +215,10 @@ impl Placement {
         let known = self.state().store.shard(shard);
         let members = known.iter().flat_map(|d| &d.members).map(|m| m.node);
         let leader = self.state().leader(shard);
-        let others = members.filter(|node| Some(*node) != leader);
+        // A node that is down costs a full timeout, in which a shard that has just woken can fall asleep again. So such
+        // a node is asked only if it is said to lead, and after the others.
+        let others = members.filter(|node| Some(*node) != leader && self.is_live(*node));
         let mut ask: Vec<NodeId> = leader.into_iter().chain(others).collect();
-        // A node that is down costs a full timeout, so ask it last.
         ask.order_by_key(|node| !self.is_live(*node));
         let mut asked = 0;
         while asked < ask.len().min(LEADER_QUERIES_MAX) {
@@ -230,7 +234,7 @@ impl Placement {
                     return Some((node, report, is_changing));
                 }
                 Some(OrderReply::NotLeader(Some(hint))) => ask.insert(asked, hint),
-                // The leader may be back long before all dead members have timed out.
+                // The leader may be back long before another dead node has timed out.
                 None if !ask[asked..].iter().any(|node| self.is_live(*node)) => break,
                 _ => {}
             }

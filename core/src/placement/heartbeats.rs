@@ -88,7 +88,11 @@ impl State {
 
     /// The last known leader of the shard.
     pub(super) fn leader(&self, shard: ShardId) -> Option<NodeId> {
-        self.reports.leaders.get(&shard).map(|known| known.node)
+        self.leader_and_term(shard).map(|(node, _)| node)
+    }
+
+    pub(super) fn leader_and_term(&self, shard: ShardId) -> Option<(NodeId, u64)> {
+        self.reports.leaders.get(&shard).map(|known| (known.node, known.term))
     }
 
     /// Records the leader of a shard. Returns false if another node has led it in a newer term (PD

@@ -16,6 +16,7 @@ use super::merge::MergeHandle;
 use super::recovery::Recovery;
 use super::sites::Sites;
 use super::store::Store;
+use super::transfer::FirstOrder;
 use super::{
     Inner, Layout, OWNER, OperatorRequest, Placement, PlacementDisk, Policy, RequestResult,
 };
@@ -63,6 +64,7 @@ pub(super) struct Work {
     tasks: BTreeSet<Task>,
     pub(super) load: LoadTracker,
     pub(super) take_overs: LiteMap<ShardId, TakeOvers>,
+    pub(super) first_orders: LiteMap<ShardId, FirstOrder>,
     /// When placement next looks at all shards.
     pub(super) next_check_at: Time,
 }

@@ -15,6 +15,14 @@ use crate::message::{OrderReply, PlacementOrder};
 const POLL_DELAY: Duration = Duration::from_millis(20);
 const OVERDUE_AFTER: Duration = Duration::from_secs(4);
 
+/// The first order that can have carried out a requested transfer. A move or a take-over can give it too.
+#[derive(Clone, Copy)]
+pub(super) struct FirstOrder {
+    ticket: u64,
+    /// Who led at that time, and in which term.
+    leader: (NodeId, u64),
+}
+
 impl State {
     /// The target and the ticket of the shard's open transfer.
     fn open_transfer(&self, shard: ShardId) -> Option<(NodeId, Option<u64>)> {
@@ -22,6 +30,23 @@ impl State {
             OperatorRequest::Transfer(of, to) if of == shard => Some((to, Some(it.ticket))),
             _ => None,
         })
+    }
+
+    pub(super) fn record_transfer_order(&mut self, shard: ShardId, to: NodeId) {
+        if let Some((target, Some(ticket))) = self.open_transfer(shard)
+            && target == to
+            && self.leader_at_first_order(shard).is_none()
+            && let Some(leader) = self.leader_and_term(shard)
+        {
+            self.work.first_orders.insert(shard, FirstOrder { ticket, leader });
+        }
+    }
+
+    /// Who led when the shard's open transfer was first ordered, and in which term.
+    fn leader_at_first_order(&self, shard: ShardId) -> Option<(NodeId, u64)> {
+        let (order, (_, ticket)) =
+            (self.work.first_orders.get(&shard)?, self.open_transfer(shard)?);
+        (Some(order.ticket) == ticket).then_some(order.leader)
     }
 
     /// After a restart, a transfer may be ordered already.
@@ -39,6 +64,7 @@ impl State {
                 }
                 next = open().filter(|open| Some(*open) != next);
             }
+            placement.state().work.first_orders.remove(&shard);
         });
     }
 }
@@ -47,7 +73,11 @@ impl Placement {
     async fn order_transfer(&self, shard: ShardId, to: NodeId) -> RequestResult {
         let record_drop = || self.state().trace.record(EventKind::TransferDropped { shard, to });
         let own = self.state().open_transfer(shard);
+        let ordered = || self.state().leader_at_first_order(shard);
         let Some((leader, report)) = self.ask_leader(shard).await else {
+            if ordered().is_some() {
+                return self.watch_transfer(shard, ordered(), to).await;
+            }
             record_drop();
             return RequestResult::Cancelled(format!("no leader of {shard} answered"));
         };
@@ -81,10 +111,10 @@ impl Placement {
             return RequestResult::Unknown;
         }
         // The transfer may have started whatever the reply says, because the network can repeat an order.
-        self.watch_transfer(shard, Some((leader, report.term)), to).await
+        self.watch_transfer(shard, ordered(), to).await
     }
 
-    /// Waits until a leader's report shows the result. `ordered` is the leader that got the order, and its term.
+    /// Waits until a leader's report shows the result. `ordered` is the leader at the first order, and its term.
     async fn watch_transfer(
         &self,
         shard: ShardId,
