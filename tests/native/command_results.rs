@@ -59,6 +59,13 @@ fn a_transfer_that_a_move_has_carried_out_is_not_called_cancelled() {
     assert_results(script, &["replaced", "done", "done"]);
 }
 
+#[test]
+fn a_transfer_is_not_called_done_before_the_replaced_one_can_undo_it() {
+    let script = "slow_disk n2 100 ms; transfer_leader shard_a n2; after 17 ms transfer_leader shard_a n1; \
+                  after 12 ms crash_placement; after 100 ms restart_placement; wait 10 s";
+    assert_results(script, &["replaced", "unknown"]);
+}
+
 /// Waking takes longer than placement waits for the leader, and the shard sleeps again before a dead member times out.
 #[test]
 fn a_dead_member_does_not_hold_up_the_move_of_a_sleeping_shard() {

@@ -49,14 +49,17 @@ impl State {
         (Some(order.ticket) == ticket).then_some(order.leader)
     }
 
-    /// After a restart, a transfer may be ordered already.
+    /// After a restart, a transfer may be ordered already, and one that it has replaced may still be on its way.
     pub(super) fn spawn_transfer(&mut self, shard: ShardId, to: NodeId, mut is_ordered: bool) {
         self.spawn_once(Task::Transfer(shard), async move |placement| {
             let open = || placement.state().open_transfer(shard);
             let mut next = open().or(Some((to, None)));
             while let Some((to, _)) = next {
                 let result = match std::mem::take(&mut is_ordered) {
-                    true => placement.watch_transfer(shard, None, to).await,
+                    true => {
+                        placement.0.runtime.sleep(OVERDUE_AFTER).await;
+                        placement.watch_transfer(shard, None, to).await
+                    }
                     false => placement.order_transfer(shard, to).await,
                 };
                 if open() == next {
