@@ -29,7 +29,7 @@ pub(super) const MODES: [Mode; 12] = [
     Mode { name: "merges",      percent: 33, rivals: &["lease reads"],               is_requested: |it| it.merges,      apply: RunPlan::merge_shards },
     Mode { name: "wrong disks", percent: 25, rivals: &[],                            is_requested: |it| it.wrong_disks, apply: RunPlan::use_wrong_disks },
     Mode { name: "drains",      percent: 20, rivals: &[],                            is_requested: |it| it.drains,      apply: RunPlan::drain_nodes },
-    Mode { name: "sites",       percent: 25, rivals: &["lease reads"],               is_requested: |it| it.sites,       apply: RunPlan::use_sites },
+    Mode { name: "sites",       percent: 25, rivals: &["lease reads", "rest"],       is_requested: |it| it.sites,       apply: RunPlan::use_sites },
     Mode { name: "timestamps",  percent:  8, rivals: &["overload"],                  is_requested: |_| false,           apply: RunPlan::use_increasing_keys },
     Mode { name: "two splits",  percent:  8, rivals: &["sick", "rest"],              is_requested: |_| false,           apply: |plan, _| (plan.splits_twice, plan.phases) = (true, false) },
 ];

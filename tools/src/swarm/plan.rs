@@ -164,7 +164,7 @@ impl RunPlan {
     pub(super) fn use_sites(&mut self, rng: &mut SwarmRng) {
         let site = |node| if node <= 3 { node } else { rng.choose(&[1, 2, 3]) };
         self.options.sites = (1..=self.options.nodes).map(site).collect();
-        if !(self.phases || self.sick || self.rests) {
+        if !(self.phases || self.sick) {
             self.options.balance |= rng.chance(1, 2);
             self.options.replace_after_ms = rng.choose(&[3_000, 30_000]);
         }

@@ -82,9 +82,11 @@ impl Runner {
         let on = self.plan.options.far_latency_ns > 0;
         self.submit(Command::Load { on });
         if on {
-            // Moves two voters next to the clients, which then have to find them.
+            // Moves two voters and the leadership next to the clients, which then have to find them.
+            let leader = self.simulation.view_with(false).shards.first().and_then(|it| it.leader);
             let mut voters: Vec<NodeId> = (1..=self.plan.options.nodes).map(NodeId).collect();
-            voters.sort_by_key(|node| self.plan.options.far_nodes.contains(node));
+            let far = &self.plan.options.far_nodes;
+            voters.sort_by_key(|node| (far.contains(node), Some(node.0) == leader));
             voters.truncate(3);
             self.submit(Command::Move { shard: ShardId(1), voters, learners: Vec::new() });
         }
