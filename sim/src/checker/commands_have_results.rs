@@ -3,8 +3,8 @@
 //!
 //! * "Done" needs the events of the change. A cancelled split or merge must have none, and the target of a cancelled
 //!   transfer must not have been elected after placement's order.
-//! * "Unknown" needs the loss of placement's disk. For a transfer, it is enough that placement has crashed, or that the
-//!   shard has elected a leader or has been absorbed.
+//! * "Unknown" needs the loss of placement's disk, which placement may notice only at a later start. For a transfer, it is
+//!   enough that placement has crashed, or that the shard has elected a leader or has been absorbed.
 //! * A command may stay open for 30 s plus 100 round trips while its nodes are healthy, its shards have a quorum, and
 //!   placement has no work on them. `T4` limits that work. A drain may stay open until its node is empty.
 
@@ -42,6 +42,7 @@ pub(crate) struct CommandsHaveResults {
     ever_drained: BTreeSet<NodeId>,
     drained: BTreeSet<NodeId>,
     absorbed: BTreeSet<ShardId>,
+    was_disk_replaced: bool,
 }
 
 struct Open {
@@ -58,7 +59,17 @@ impl CommandsHaveResults {
     pub(crate) fn new(options: &Options) -> Self {
         let bound = BOUND + Duration::from_nanos(2 * options.max_latency_ns()) * ROUND_TRIPS;
         let (open, due, layouts, leaders, ever_drained, drained, absorbed) = Default::default();
-        Self { bound, open, due, layouts, leaders, ever_drained, drained, absorbed }
+        Self {
+            bound,
+            open,
+            due,
+            layouts,
+            leaders,
+            ever_drained,
+            drained,
+            absorbed,
+            was_disk_replaced: false,
+        }
     }
 
     fn note_shard(&mut self, &Descriptor { shard, epoch, ref members, joint, .. }: &Descriptor) {
@@ -154,12 +165,15 @@ impl Property for CommandsHaveResults {
     }
 
     fn check_event(&mut self, Event { kind, .. }: &Event, _: &mut u64) -> Result<(), String> {
+        self.was_disk_replaced |= matches!(kind, EventKind::PlacementDiskReplaced { .. });
+        let is_loss_noticed =
+            self.was_disk_replaced && matches!(kind, EventKind::PlacementRebuilt {});
         for (_, open) in self.open.iter_mut() {
             let is_reached = reaches(kind, &open.goal);
             let is_final = matches!(*open.goal, Goal::Split(..) | Goal::Merge(_));
             open.is_reached |= is_reached;
             open.has_taken_place |= is_reached && (is_final || open.is_ordered);
-            open.may_be_unknown |= obscures(kind, &open.goal);
+            open.may_be_unknown |= is_loss_noticed || obscures(kind, &open.goal);
             if let EventKind::PlacementStep { shard, step: PlacementStep::Transfer { to } } = *kind
             {
                 open.is_ordered |= *open.goal == Goal::Leader(shard, to);
@@ -285,6 +299,21 @@ mod tests {
         let mut checker = transfer();
         checker.accepts(EventKind::PlacementDiskReplaced { is_empty: true });
         checker.accepts_fact(&ended(Claim::Unknown));
+    }
+
+    #[test]
+    fn placement_may_notice_an_old_disk_after_a_later_command() {
+        let rebuilt_after = |is_replaced: bool| {
+            let mut checker = CheckerTest::new(CommandsHaveResults::new(&Options::default()));
+            if is_replaced {
+                checker.accepts(EventKind::PlacementDiskReplaced { is_empty: false });
+            }
+            checker.accepts_fact(&Fact::CommandGiven { number: 0, goal: Goal::InService.into() });
+            checker.accepts(EventKind::PlacementRebuilt {});
+            checker
+        };
+        rebuilt_after(true).accepts_fact(&ended(Claim::Unknown));
+        rebuilt_after(false).rejects_fact(&ended(Claim::Unknown), "is forgotten");
     }
 
     #[test]
