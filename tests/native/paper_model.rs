@@ -133,7 +133,12 @@ impl Model {
                     next.replicate(leader, server, entries);
                     next.servers[server].clone()
                 };
-                (0..=first.servers[leader].log.len()).map(after).collect()
+                // Unlike in the paper, OpenRaft's follower deletes a conflicting entry when it refuses a message, too.
+                let mut refuser = after(0);
+                let mut pairs = refuser.log.iter().zip(&first.servers[leader].log);
+                let conflict = pairs.position(|(own, leaders)| own != leaders);
+                refuser.log.truncate(conflict.unwrap_or(usize::MAX));
+                (0..=first.servers[leader].log.len()).map(after).chain([refuser]).collect()
             };
             let states: Vec<_> = all.clone().map(states_of).collect();
             states.iter().flatten().filter(|it| lacks(it)).any(|candidate| {

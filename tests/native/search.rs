@@ -85,6 +85,14 @@ fn an_entry_can_need_two_elections_to_be_lost() {
     assert!(compare(&Model::of_logs(&logs))[2] > 0);
 }
 
+/// n7 wins first. When n3 refuses its message, it deletes its entry of term 4, and can then vote for n1.
+#[test]
+fn a_refusal_can_shorten_a_log_before_the_second_election() {
+    let logs = [vec![2], vec![], vec![1, 4], vec![], vec![1, 4], vec![1, 4], vec![1, 3]];
+    assert_eq!(Model::of_logs(&logs).elections_to_lose(1, 1), Some(2));
+    compare(&Model::of_logs(&logs));
+}
+
 #[test]
 fn a_search_begins_at_any_moment() {
     let start = "option nodes = 5\noption voters = 5\nafter 100 ms crash n5\nseparate groups=n1,n2/n3,n4,n5\n\
