@@ -3,9 +3,9 @@
 use std::time::Duration;
 
 use shardscope_engine::cluster::{CAUSES_MAX, SimulatedCluster as _};
-use shardscope_sim::{Budget, Event, EventKind, Options, Script, Simulation};
+use shardscope_sim::{Budget, Event, EventKind, MessageKind, Options, Script, Simulation};
 
-use crate::run::try_run;
+use crate::run::{continue_with, try_run};
 
 /// Runs a script, and gives its last command time to take effect.
 fn run_and_wait(options: &Options, script: &str) -> Simulation {
@@ -156,10 +156,23 @@ fn an_order_that_times_out_leads_to_its_command() {
 /// Given a leader that waits between two offers of a snapshot, while it serves clients.
 #[test]
 fn a_pause_before_a_retry_serves_no_request() {
-    let script =
-        "load on; at 500 ms hold_disk n1; after 5 s load off; release_disk n1; wait 500 ms";
-    let causes = (1..=10).flat_map(|seed| {
-        causes_of_last(&run_and_wait(&Options::seeded(seed), script), "installed the snapshot")
+    let is_refusal = |event: &Event| {
+        matches!(
+            event.kind,
+            EventKind::MessageDelivered { kind: MessageKind::Snapshot, reply: true, .. }
+        )
+    };
+    let causes = (1..=3).flat_map(|seed| {
+        let mut run =
+            run_and_wait(&Options::seeded(seed), "load on; at 500 ms hold_disk n1; wait 12 s");
+        let seq = run.log().trace().seq();
+        let refused = (0..2_000).any(|_| {
+            run.advance(Duration::from_millis(1), Budget::UNBOUNDED);
+            run.log().trace().first_match(seq, &mut |it| is_refusal(it)).is_some()
+        });
+        assert!(refused, "seed {seed}");
+        continue_with(&mut run, "load off; release_disk n1; wait 600 ms");
+        causes_of_last(&run, "installed the snapshot")
     });
     let causes: Vec<_> = causes.collect();
     assert!(!causes.iter().any(|text| text.contains("serving a request")), "{causes:#?}");
