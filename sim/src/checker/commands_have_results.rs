@@ -116,7 +116,7 @@ impl CommandsHaveResults {
     }
 }
 
-fn layout(shard: ShardId, members: &[Member]) -> Goal {
+pub(super) fn layout(shard: ShardId, members: &[Member]) -> Goal {
     Goal::Layout(shard, inserted(members.iter().map(|it| (it.node, it.voter))))
 }
 
