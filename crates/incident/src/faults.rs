@@ -169,9 +169,11 @@ fn cuts(analysis: &Analysis, timeline: &Timeline<'_>) -> Vec<IncidentView> {
 /// Whether requests got from one node to another, so that only the answers can have been lost.
 fn arrives(timeline: &Timeline<'_>, from: NodeId, to: NodeId, period: Period, end: u64) -> bool {
     let until = period.to.unwrap_or(end);
+    // A request with an answer may have been sent after the fault, while an older one still waited for its timeout.
     let telling = timeline.sent(period.from, until).iter().filter(|one| {
         (one.from, one.to) == (from, to)
             && !one.is_repeated
+            && one.answered().is_none()
             && matches!(one.kind, MessageKind::Append | MessageKind::Vote)
     });
     // A single request may already have been in flight.

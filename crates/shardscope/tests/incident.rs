@@ -369,6 +369,16 @@ fn a_busy_disk_does_not_hide_a_cut_link() {
     check_on("2026-12-30", "cut_off_under_load", &parts, &[]);
 }
 
+/// After the fault, the new leader reached n1 while the last requests of n1 still waited for their timeouts.
+#[test]
+fn requests_after_a_fault_do_not_show_that_a_link_has_worked() {
+    let folder = TempDir::new().expect("the system has a temporary folder");
+    unpack("healed_before_a_timeout", folder.path());
+    run(folder.path(), &["."]).expect("they are recordings");
+    let report = std::fs::read_to_string(folder.path().join("report.md")).expect("it was written");
+    assert!(report.contains("isolate n1"), "{report}");
+}
+
 /// In both clusters, the first leader had acknowledged a write before it failed.
 #[test]
 fn a_write_that_the_records_could_have_missed_is_not_denied() {
