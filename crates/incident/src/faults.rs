@@ -8,6 +8,7 @@ use shardscope_runtime::id::{NodeId, ShardId};
 use shardscope_runtime::traffic::MessageKind;
 
 use crate::analysis::Analysis;
+use crate::cause::Cause;
 use crate::observe::{Observation, Seen, Traffic};
 use crate::outages::WriteOutage;
 use crate::text::list;
@@ -63,12 +64,25 @@ fn view(
     period: Period,
     parts: &[usize],
 ) -> IncidentView {
-    let is_caused = |outage: &&WriteOutage| {
+    let is_caused = |outage: &WriteOutage| {
         let mut named =
             outage.explanation.cause.observations().iter().chain(&outage.explanation.prolonged_by);
         outage.leader_before.is_some() && named.any(|at| parts.contains(at))
     };
-    let caused: Vec<&WriteOutage> = analysis.outages.iter().filter(is_caused).collect();
+    // An election that a fault has started can depose the leader just as the fault ends. Clients see a single outage.
+    let (mut caused, mut lengths) = (Vec::<&WriteOutage>::new(), Vec::new());
+    for outage in &analysis.outages {
+        let is_next = caused
+            .last()
+            .and_then(|it| it.period.to)
+            .is_some_and(|to| outage.period.from <= to + MS);
+        let continues = is_next && matches!(outage.explanation.cause, Cause::Election { .. });
+        if continues || is_caused(outage) {
+            let before = lengths.pop_if(|_| continues).unwrap_or(0);
+            lengths.push(before + outage.period.length(0));
+            caused.push(outage);
+        }
+    }
     let ends: Option<Vec<u64>> = caused.iter().map(|outage| outage.period.to).collect();
     let last = ends.and_then(|ends| ends.into_iter().max());
     let mut elected: Vec<u16> =
@@ -84,11 +98,7 @@ fn view(
         affected_keys: (!caused.is_empty()).then_some((ALL.start.0, ALL.last().0)),
         noticed_after_ns: None,
         recovered_after_ns: last.map(|ns| ns.saturating_sub(period.from)),
-        outage_ns: caused
-            .iter()
-            .map(|outage| outage.period.length(0))
-            .max()
-            .filter(|_| last.is_some()),
+        outage_ns: lengths.into_iter().max().filter(|_| last.is_some()),
         elected,
     }
 }

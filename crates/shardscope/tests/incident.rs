@@ -6,6 +6,8 @@ use std::path::Path;
 use std::process::Command;
 
 use flate2::read::GzDecoder;
+use openraft_recorder::Recording;
+use shardscope_incident::Incident;
 use tempfile::TempDir;
 
 /// Recordings of leaders that were killed 5 ms and 40 ms after a leadership transfer to them.
@@ -377,6 +379,20 @@ fn requests_after_a_fault_do_not_show_that_a_link_has_worked() {
     run(folder.path(), &["."]).expect("they are recordings");
     let report = std::fs::read_to_string(folder.path().join("report.md")).expect("it was written");
     assert!(report.contains("isolate n1"), "{report}");
+}
+
+/// The log store of the leader was stuck for 1.2 s. Just as it returned, an election deposed the leader for 0.6 s more.
+#[test]
+fn an_election_at_the_end_of_a_fault_is_part_of_its_outage() {
+    let folder = TempDir::new().expect("the system has a temporary folder");
+    unpack("deposed_after_a_stall", folder.path());
+    let read =
+        |node| std::fs::read(folder.path().join(format!("n{node}.flight"))).expect("it is there");
+    let recordings = [1, 2, 3].map(|node| Recording::from_bytes(&read(node)).expect("it is whole"));
+    let Incident { faults, .. } = Incident::new(recordings.into()).expect("there are recordings");
+    let outages_ms: Vec<_> =
+        faults.iter().map(|it| it.outage_ns.map(|ns| ns / 1_000_000)).collect();
+    assert_eq!(outages_ms, [Some(1_817)]);
 }
 
 /// In both clusters, the first leader had acknowledged a write before it failed.
