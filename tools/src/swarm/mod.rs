@@ -33,6 +33,7 @@ mod drain;
 mod ending;
 mod fault;
 mod guard;
+mod idle_disk;
 mod liveness;
 mod merge;
 mod minimise;

@@ -19,7 +19,7 @@ pub(super) struct Mode {
 
 /// The modes, in the order in which they change a plan.
 #[rustfmt::skip]
-pub(super) const MODES: [Mode; 12] = [
+pub(super) const MODES: [Mode; 13] = [
     Mode { name: "lease reads", percent:  5, rivals: &["sick", "rest", "overload"],  is_requested: |it| it.lease_reads, apply: RunPlan::read_on_leases },
     Mode { name: "sleep",       percent: 25, rivals: &["overload"],                  is_requested: |it| it.sleep,       apply: RunPlan::let_shards_sleep },
     Mode { name: "sick",        percent: 18, rivals: &["rest", "races", "overload"], is_requested: |it| it.sick,        apply: RunPlan::use_sick_machines },
@@ -32,6 +32,7 @@ pub(super) const MODES: [Mode; 12] = [
     Mode { name: "sites",       percent: 25, rivals: &["lease reads", "rest"],       is_requested: |it| it.sites,       apply: RunPlan::use_sites },
     Mode { name: "timestamps",  percent:  8, rivals: &["overload"],                  is_requested: |_| false,           apply: RunPlan::use_increasing_keys },
     Mode { name: "two splits",  percent:  8, rivals: &["sick", "rest"],              is_requested: |_| false,           apply: |plan, _| (plan.splits_twice, plan.phases) = (true, false) },
+    Mode { name: "idle disk",   percent:  6, rivals: &["sick", "rest"],              is_requested: |_| false,           apply: |plan, _| (plan.holds_idle_disks, plan.phases) = (true, false) },
 ];
 
 /// These modes last for most of a minute, so runs that are to be shorter than the default do not draw them.

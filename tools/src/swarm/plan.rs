@@ -61,6 +61,8 @@ pub struct RunPlan {
     pub races: bool,
     /// Whether the new shard of a split is split again, while a follower lags.
     pub splits_twice: bool,
+    /// Whether a shard is to depend on a disk that is stuck, although nothing has waited for it yet.
+    pub holds_idle_disks: bool,
     /// Whether shards are merged.
     pub merges: bool,
     /// Whether some machines are sick all the time, instead of the other faults.

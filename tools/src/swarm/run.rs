@@ -351,6 +351,9 @@ impl Runner {
             let mut targets = Targets { rng: &mut self.rng, view: &view, focus: None };
             return Race::two_splits(&mut targets).and_then(|race| self.carry_out_race(race));
         }
+        if self.plan.holds_idle_disks && self.rng.chance(1, 8) {
+            return self.move_to_idle_disk(&view);
+        }
         if self.plan.races && self.rng.chance(3, 4) {
             let mut targets = Targets { rng: &mut self.rng, view: &view, focus: self.plan.focus };
             return Race::draw(&mut targets).and_then(|race| self.carry_out_race(race));
