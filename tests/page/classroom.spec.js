@@ -41,8 +41,8 @@ test('figure 8 takes at most 25 actions', async ({ page }) => {
   await act('Write 10', 'Only 2 of 5');
   await act('Crash n1', 'Click a timer');
   await act('Time out n5', 'n5 has a majority');
-  await act('Build a wall between n4 and n5');
-  await act('Crash n5');
+  await act('Build a wall between n4 and n5', '3 sides');
+  await act('Crash n5', 'n5 crashes');
   await act('Remove the wall between n2 and n3');
   await act('Restart n1');
   await act('Time out n1', 'n1 has not won');
