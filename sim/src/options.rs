@@ -476,6 +476,23 @@ impl Options {
                  election is in progress; or 0 for never"
             ));
         }
+        self.validate_latencies()?;
+        if self.snapshot_every == 0 || self.snapshot_every.max(self.log_kept) > Self::ENTRIES_MAX {
+            return bad(format!(
+                "snapshot_every must be at least 1, and it and log_kept at most {}",
+                Self::ENTRIES_MAX
+            ));
+        }
+        if self.entries_per_append > Self::ENTRIES_MAX {
+            return bad(format!("entries_per_append must be at most {}", Self::ENTRIES_MAX));
+        }
+        self.check_given().map_err(Error::Options)?;
+        self.validate_load()
+    }
+
+    /// Checks that links and disks are fast enough for the timeouts. Slow links leave less time for disks, so they come first.
+    fn validate_latencies(&self) -> Result<(), Error> {
+        let bad = |why: String| Err(Error::Options(why));
         // A leader cancels an append after three quarters of a heartbeat interval (OpenRaft:
         // `RPCOption::soft_ttl`). If every reply took longer, nothing would ever commit. The round
         // trip gets two thirds of the interval, the disk the rest.
@@ -495,17 +512,7 @@ impl Options {
                  of the shortest election timeout; or raise election_timeout_ms"
             ));
         }
-        if self.snapshot_every == 0 || self.snapshot_every.max(self.log_kept) > Self::ENTRIES_MAX {
-            return bad(format!(
-                "snapshot_every must be at least 1, and it and log_kept at most {}",
-                Self::ENTRIES_MAX
-            ));
-        }
-        if self.entries_per_append > Self::ENTRIES_MAX {
-            return bad(format!("entries_per_append must be at most {}", Self::ENTRIES_MAX));
-        }
-        self.check_given().map_err(Error::Options)?;
-        self.validate_load()
+        Ok(())
     }
 
     fn validate_load(&self) -> Result<(), Error> {
