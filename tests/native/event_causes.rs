@@ -162,7 +162,7 @@ fn a_pause_before_a_retry_serves_no_request() {
             EventKind::MessageDelivered { kind: MessageKind::Snapshot, reply: true, .. }
         )
     };
-    let causes = (1..=3).flat_map(|seed| {
+    let causes = (1..=10).flat_map(|seed| {
         let mut run =
             run_and_wait(&Options::seeded(seed), "load on; at 500 ms hold_disk n1; wait 12 s");
         let seq = run.log().trace().seq();
