@@ -138,13 +138,13 @@ impl OperationQueue {
     }
 
     /// Whether there is room for an operation. If not, its client keeps the turn for its next attempts.
-    fn admit(&self, turn: Turn, now: Time) -> bool {
+    fn admit(&self, turn: impl FnOnce() -> Turn, now: Time) -> bool {
         if self.in_progress.get() >= SERVING_MAX {
             return false;
         }
         let (free, is_idle) =
             (self.queue_limit(now).saturating_sub(self.queued()), !self.serving.get());
-        self.service_time.is_zero() || self.turns.borrow_mut().admit(turn, free, is_idle, now)
+        self.service_time.is_zero() || self.turns.borrow_mut().admit(turn(), free, is_idle, now)
     }
 }
 
@@ -165,7 +165,11 @@ impl Node {
         {
             return refuse(Reply::NotLeader(Some(leader)));
         }
-        if !operations.admit(turn, context.runtime.now()) {
+        let leads_in = || {
+            let raft = self.replica(shard)?.raft()?;
+            raft.is_leader().then(|| raft.status().term)
+        };
+        if !operations.admit(|| Turn { leads_in: leads_in(), ..turn }, context.runtime.now()) {
             return refuse(Reply::Busy);
         }
         if operations.service_time.is_zero() {

@@ -39,7 +39,7 @@ impl Node {
         match (envelope.shard, &envelope.payload) {
             (Some(shard), Message::Raft(_)) => self.receive_raft(shard, envelope),
             (Some(shard), &Message::Request(request)) => {
-                let turn = Turn { client: envelope.from, since: context.runtime.now() };
+                let turn = Turn::new(envelope.from, context.runtime.now());
                 self.enqueue(turn, reply_to, shard, request);
             }
             (Some(shard), &Message::Retry(retry)) => self.receive_retry(reply_to, shard, retry),

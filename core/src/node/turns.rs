@@ -6,6 +6,7 @@
 //!
 //! An operation keeps that priority for two turns, because the first may only correct its route. After that, it goes to
 //! the back each time. Otherwise the operations on an unavailable shard, which only grow older, would take every turn.
+//! The count starts again whenever this node gains or loses the leadership, because such a change wastes turns.
 
 use std::time::Duration;
 
@@ -27,18 +28,25 @@ pub(super) struct Turn {
     pub(super) client: Endpoint,
     /// When its operation began.
     pub(super) since: Time,
+    /// The term in which this node leads the operation's shard.
+    pub(super) leads_in: Option<u64>,
 }
 
 impl Turn {
+    pub(super) fn new(client: Endpoint, since: Time) -> Self {
+        Self { client, since, leads_in: None }
+    }
+
     pub(super) fn of(retry: &Retry, now: Time) -> Self {
         let since_ns = now.as_nanos().saturating_sub(u64::from(retry.age_ms) * 1_000_000);
-        Self { client: Endpoint::Client(retry.client), since: Time::from_nanos(since_ns) }
+        Self::new(Endpoint::Client(retry.client), Time::from_nanos(since_ns))
     }
 }
 
 /// The last two times that a client was admitted.
 struct Admitted {
     client: Endpoint,
+    leads_in: Option<u64>,
     last: Time,
     before: Option<Time>,
 }
@@ -64,6 +72,8 @@ impl Turns {
     /// Whether a client gets one of the `free` slots in the queue. Clients with older operations have priority. A node
     /// that `is_idle` waits for them only if one is sure to retry soon.
     pub(super) fn admit(&mut self, turn: Turn, free: usize, is_idle: bool, now: Time) -> bool {
+        self.admitted.retain(|it| it.client != turn.client || it.leads_in == turn.leads_in);
+        self.waiting.retain(|(it, _)| it.client != turn.client || it.leads_in == turn.leads_in);
         let turn = Turn { since: self.waits_since(turn), ..turn };
         let waiting = &mut self.waiting;
         let known = waiting.iter().position(|(other, _)| other.client == turn.client);
@@ -78,7 +88,7 @@ impl Turns {
             (false, _) => {}
         }
         if is_admitted {
-            self.record_admission(turn.client, now);
+            self.record_admission(turn, now);
         }
         is_admitted
     }
@@ -91,7 +101,7 @@ impl Turns {
         }
     }
 
-    fn record_admission(&mut self, client: Endpoint, now: Time) {
+    fn record_admission(&mut self, Turn { client, leads_in, .. }: Turn, now: Time) {
         if self.waiting.is_empty() {
             return self.admitted.clear();
         }
@@ -100,7 +110,7 @@ impl Turns {
         if self.admitted.len() == TURNS_MAX {
             self.admitted.remove(0);
         }
-        self.admitted.push(Admitted { client, last: now, before });
+        self.admitted.push(Admitted { client, leads_in, last: now, before });
     }
 }
 
@@ -113,8 +123,7 @@ mod tests {
     fn an_older_operation_comes_first_although_it_arrives_later() {
         let (mut turns, now) = (Turns::default(), Time::from_nanos(9));
         let mut admit = |client, since, free| {
-            let turn =
-                Turn { client: Endpoint::Client(ClientId(client)), since: Time::from_nanos(since) };
+            let turn = Turn::new(Endpoint::Client(ClientId(client)), Time::from_nanos(since));
             turns.admit(turn, free, false, now)
         };
         assert!(!admit(1, 5, 0) && !admit(2, 3, 0));
@@ -126,8 +135,7 @@ mod tests {
     fn an_operation_goes_to_the_back_after_two_turns() {
         let mut turns = Turns::default();
         let mut admit = |client, since, free, now| {
-            let turn =
-                Turn { client: Endpoint::Client(ClientId(client)), since: Time::from_nanos(since) };
+            let turn = Turn::new(Endpoint::Client(ClientId(client)), Time::from_nanos(since));
             turns.admit(turn, free, false, Time::from_nanos(now))
         };
         assert!(!admit(2, 5, 0, 10));
@@ -143,7 +151,7 @@ mod tests {
             let (client, now) =
                 (Endpoint::Client(ClientId(client)), Time::from_nanos(ms * 1_000_000));
             turns.expire(now, Duration::from_millis(300));
-            turns.admit(Turn { client, since: now }, free, false, now)
+            turns.admit(Turn::new(client, now), free, false, now)
         };
         assert!(!admit(1, 0, 0) && !admit(2, 0, 0) && !admit(3, 0, 0));
         assert!(!admit(2, 1, 100) && !admit(4, 3, 100));

@@ -132,6 +132,24 @@ fn clients_keep_their_turns_while_the_leader_keeps_changing() {
     assert_eq!(simulation.violations(), []);
 }
 
+/// Each change of the leader wastes the turns of the operations that are in progress. Property `T1` fails if they then go
+/// to the back of the queue.
+#[test]
+fn turns_that_a_change_of_the_leader_has_wasted_do_not_count() {
+    let round = "after 1 s transfer_leader shard_a n2\nafter 1 s transfer_leader shard_a n1\n";
+    for seed in 1..=5 {
+        let options = Options {
+            clients: 30,
+            node_capacity: 20,
+            flush_latency_ns: 74_000_000,
+            write_percent: 90,
+            ..Options::seeded(seed)
+        };
+        let simulation = run(&options, &format!("load on\n{}", round.repeat(10)));
+        assert_eq!(simulation.violations(), []);
+    }
+}
+
 /// Twelve clients wait for the first shard, and so have the oldest operations. Property `T1` fails if the other four starve.
 #[test]
 fn the_clients_of_an_unavailable_shard_do_not_take_every_turn() {
