@@ -10,7 +10,8 @@
 //!
 //! The bound is 5 s with the default options, and each part of a scan gets the full bound. It grows with slower links
 //! and disks, and if there are more clients than a node can queue. It also grows with each forced election that is
-//! still pending, because such elections queue up behind a stuck disk.
+//! still pending, because such elections queue up behind a stuck disk. With that many clients, it also grows by the
+//! time in office of each leader that is replaced before a client can find it and get through its queue.
 //!
 //! The bound restarts when a lost quorum returns, and after anything that may require another election:
 //!
@@ -35,6 +36,7 @@ use shardscope_core::id::{ClientId, ShardId};
 use shardscope_core::key::Key;
 use shardscope_core::probe::Fact;
 use shardscope_core::runtime::Time;
+use shardscope_core::traffic::Endpoint;
 
 /// The number of maximum election timeouts that a failover may take: one until the followers miss the leader, up to two
 /// for split votes, and one for clients that back off before they retry.
@@ -59,6 +61,9 @@ pub(crate) struct AnsweredInTime {
     campaign: Duration,
     /// How many elections were forced in each shard since it last elected a leader. Raft starts them one by one.
     forced: LiteMap<ShardId, u32>,
+    /// How long a client needs to find an overloaded leader and get through its queue; zero without overload.
+    queueing: Duration,
+    elected_at: LiteMap<ShardId, Time>,
     servable: ServableKeys,
     waiting: LiteMap<ClientId, Waiting>,
     /// The last operation reported as late.
@@ -74,6 +79,10 @@ struct Waiting {
     serial: u64,
     key: Key,
     since: Time,
+    /// The shard to which the last attempt was sent.
+    shard: Option<ShardId>,
+    /// For how long that shard has had leaders that were replaced too soon.
+    excused: Duration,
 }
 
 impl AnsweredInTime {
@@ -94,6 +103,8 @@ impl AnsweredInTime {
             bound,
             campaign,
             forced,
+            queueing: if turn.is_zero() { Duration::ZERO } else { options.timeouts().serve * 2 },
+            elected_at: LiteMap::new(),
             servable,
             waiting,
             late,
@@ -107,6 +118,15 @@ impl AnsweredInTime {
         self.waiting.insert(client, waiting);
     }
 
+    fn note_election(&mut self, shard: ShardId) {
+        self.forced.remove(&shard);
+        let in_office = self.elected_at.insert(shard, self.now).map(|at| self.now.since(at));
+        let Some(in_office) = in_office.filter(|it| *it < self.queueing) else { return };
+        for (_, waiting) in self.waiting.iter_mut().filter(|it| it.1.shard == Some(shard)) {
+            waiting.excused += in_office;
+        }
+    }
+
     /// Reports an operation that has exceeded the bound, and computes the next deadline.
     fn check_deadlines(&mut self) -> Result<(), String> {
         let mut next = self.now + self.bound;
@@ -114,7 +134,8 @@ impl AnsweredInTime {
         let forced = self.campaign * self.forced.values().copied().max().unwrap_or(0);
         for (client, waiting) in &self.waiting {
             let Some(servable) = self.servable.since(waiting.key) else { continue };
-            let due = waiting.since.max(servable) + self.bound.saturating_add(forced);
+            let due =
+                waiting.since.max(servable) + self.bound.saturating_add(forced) + waiting.excused;
             if due < self.now {
                 late = Some((*client, *waiting));
             } else {
@@ -155,15 +176,31 @@ impl Property for AnsweredInTime {
 
         match event.kind {
             EventKind::Invoked { client, serial, key, .. } => {
-                self.begin(client, Waiting { serial, key, since: event.time });
+                let (since, excused) = (event.time, Duration::ZERO);
+                self.begin(client, Waiting { serial, key, since, shard: None, excused });
+            }
+            EventKind::MessageDelivered {
+                from: Endpoint::Client(client),
+                shard: Some(shard),
+                ..
+            } => {
+                if let Some(waiting) = self.waiting.get_mut(&client) {
+                    waiting.shard = Some(shard);
+                }
             }
             EventKind::ElectionForced { shard, .. } => *self.forced.entry(shard).or_default() += 1,
-            EventKind::RoleChanged { shard, role: Role::Leader, .. } => {
-                self.forced.remove(&shard);
-            }
+            EventKind::RoleChanged { shard, role: Role::Leader, .. } => self.note_election(shard),
             EventKind::Scanned { client, next, .. } => {
                 if let Some(waiting) = self.waiting.get(&client).copied() {
-                    self.begin(client, Waiting { key: next, since: event.time, ..waiting });
+                    self.begin(
+                        client,
+                        Waiting {
+                            key: next,
+                            since: event.time,
+                            excused: Duration::ZERO,
+                            ..waiting
+                        },
+                    );
                 }
             }
             EventKind::Completed { client, .. } => {
@@ -191,13 +228,13 @@ impl Property for AnsweredInTime {
 mod tests {
     use std::rc::Rc;
 
-    use super::super::test_events::{CheckerTest, ended, invoked};
+    use super::super::test_events::{CheckerTest, ended, invoked, role};
     use super::*;
     use shardscope_core::event::OperationOutcome;
     use shardscope_core::id::{NodeId, ReplicaId};
     use shardscope_core::key::KeyRange;
     use shardscope_core::operation::{Answer, Operation};
-    use shardscope_core::traffic::{Endpoint, MessageKind};
+    use shardscope_core::traffic::MessageKind;
 
     fn new_checker() -> CheckerTest<AnsweredInTime> {
         CheckerTest::new(AnsweredInTime::new(&Options::default()))
@@ -275,6 +312,29 @@ mod tests {
         checker.accepts(heartbeat(1));
         at(&mut checker, 8);
         checker.rejects(heartbeat(2), "c1's operation 1 on key 50 has had no response");
+    }
+
+    #[test]
+    fn only_short_terms_of_an_overloaded_shard_extend_the_bound() {
+        let after_elections = |clients, shard, every_ms| {
+            let options = Options { clients, node_capacity: 100, ..Options::default() };
+            let mut checker = CheckerTest::new(AnsweredInTime::new(&options));
+            checker.accepts_fact(&served(&[(1, 200)], 0));
+            checker.accepts(invoked(1, 1, 50, Operation::Read));
+            let (from, to) = (Endpoint::Client(ClientId(1)), Endpoint::Node(NodeId(1)));
+            let (id, kind, reply, shard) = (1, MessageKind::Read, false, Some(ShardId(shard)));
+            checker.accepts(EventKind::MessageDelivered { id, kind, reply, shard, from, to });
+            for ms in (0..4_000).step_by(every_ms) {
+                checker.at(ms * 1_000);
+                checker.accepts(role((1, 1, 1), Role::Leader, ms));
+            }
+            at(&mut checker, 8);
+            checker
+        };
+        after_elections(50, 1, 200).accepts(heartbeat(2));
+        for (clients, shard, every_ms) in [(5, 1, 200), (50, 2, 200), (50, 1, 600)] {
+            after_elections(clients, shard, every_ms).rejects(heartbeat(2), "has had no response");
+        }
     }
 
     #[test]
