@@ -3,6 +3,8 @@
 //!
 //! * "Done" needs the events of the change. A cancelled split or merge must have none, and the target of a cancelled
 //!   transfer must not have been elected after placement's order.
+//!   With an old disk, placement may accept a split that it has forgotten, so the earlier split counts too. And a
+//!   split or merge whose result was unknown may still take place after a repetition of it has been cancelled.
 //! * "Unknown" needs the loss of placement's disk, which placement may notice only at a later start. For a transfer, it is
 //!   enough that placement has crashed, or that the shard has elected a leader or has been absorbed.
 //! * A command may stay open for 30 s plus 100 round trips while its nodes are healthy, its shards have a quorum, and
@@ -20,7 +22,7 @@ use super::{Property, PropertyInfo, Topic};
 use crate::options::Options;
 use shardscope_core::event::{Event, EventKind, PlacementStep, Role};
 use shardscope_core::id::{NodeId, ShardId};
-use shardscope_core::key::{Descriptor, Epoch, Member};
+use shardscope_core::key::{Descriptor, Epoch, Key, Member};
 use shardscope_core::order::inserted;
 use shardscope_core::probe::{Claim, ClusterState, Fact, Goal, ShardFact};
 
@@ -42,13 +44,17 @@ pub(crate) struct CommandsHaveResults {
     ever_drained: BTreeSet<NodeId>,
     drained: BTreeSet<NodeId>,
     absorbed: BTreeSet<ShardId>,
+    /// The first key of each shard that a split has created.
+    first_keys: LiteMap<ShardId, Key>,
+    /// The goals of the commands whose result is unknown.
+    forgotten: Vec<Rc<Goal>>,
     was_disk_replaced: bool,
 }
 
 struct Open {
     goal: Rc<Goal>,
     is_reached: bool,
-    /// Whether placement has ordered this transfer.
+    /// Whether placement has ordered this transfer or split.
     is_ordered: bool,
     /// Whether the command's own steps have led to the goal.
     has_taken_place: bool,
@@ -68,6 +74,8 @@ impl CommandsHaveResults {
             ever_drained,
             drained,
             absorbed,
+            first_keys: LiteMap::new(),
+            forgotten: Vec::new(),
             was_disk_replaced: false,
         }
     }
@@ -80,6 +88,10 @@ impl CommandsHaveResults {
             }
             self.layouts.insert(shard, (epoch, now));
         }
+    }
+
+    fn is_boundary(&self, key: Key) -> bool {
+        self.first_keys.iter().any(|(shard, first)| *first == key && !self.absorbed.contains(shard))
     }
 
     fn is_due(&self, goal: &Goal, state: &ClusterState) -> bool {
@@ -110,14 +122,27 @@ impl CommandsHaveResults {
             Claim::Done if !is_reached => "is called done, but has not taken place",
             Claim::Cancelled if has_taken_place => "is called cancelled, but has taken place",
             Claim::Unknown if !may_be_unknown => "is forgotten, although placement has its disk",
+            Claim::Unknown => {
+                self.forgotten.push(goal);
+                return Ok(());
+            }
             _ => return Ok(()),
         };
         Err(format!("{} {problem}", describe(&goal)))
     }
 }
 
-pub(super) fn layout(shard: ShardId, members: &[Member]) -> Goal {
+fn layout(shard: ShardId, members: &[Member]) -> Goal {
     Goal::Layout(shard, inserted(members.iter().map(|it| (it.node, it.voter))))
+}
+
+fn orders(event: &EventKind, goal: &Goal) -> bool {
+    let EventKind::PlacementStep { shard, step } = event else { return false };
+    match *step {
+        PlacementStep::Transfer { to } => *goal == Goal::Leader(*shard, to),
+        PlacementStep::Split { key, .. } => *goal == Goal::Split(*shard, key),
+        _ => false,
+    }
 }
 
 fn reaches(event: &EventKind, goal: &Goal) -> bool {
@@ -172,16 +197,17 @@ impl Property for CommandsHaveResults {
             let is_reached = reaches(kind, &open.goal);
             let is_final = matches!(*open.goal, Goal::Split(..) | Goal::Merge(_));
             open.is_reached |= is_reached;
-            open.has_taken_place |= is_reached && (is_final || open.is_ordered);
+            open.has_taken_place |=
+                is_reached && (open.is_ordered || is_final && !self.forgotten.contains(&open.goal));
             open.may_be_unknown |= is_loss_noticed || obscures(kind, &open.goal);
-            if let EventKind::PlacementStep { shard, step: PlacementStep::Transfer { to } } = *kind
-            {
-                open.is_ordered |= *open.goal == Goal::Leader(shard, to);
-            }
+            open.is_ordered |= orders(kind, &open.goal);
         }
         match *kind {
             EventKind::MembershipApplied { ref descriptor, .. } => self.note_shard(descriptor),
-            EventKind::SplitApplied { ref child, .. } => self.note_shard(child),
+            EventKind::SplitApplied { ref child, .. } => {
+                self.first_keys.insert(child.shard, child.range.start);
+                self.note_shard(child);
+            }
             EventKind::RoleChanged { shard, node, role: Role::Leader, .. } => {
                 self.leaders.insert((shard, node));
             }
@@ -205,7 +231,8 @@ impl Property for CommandsHaveResults {
         match fact {
             Fact::CommandGiven { number, goal } => {
                 let is_reached = match **goal {
-                    Goal::Split(..) | Goal::Merge(_) => false,
+                    Goal::Split(_, key) => self.was_disk_replaced && self.is_boundary(key),
+                    Goal::Merge(_) => false,
                     Goal::Layout(shard, _) => {
                         self.layouts.get(&shard).is_some_and(|it| it.1.as_ref() == Some(goal))
                     }
@@ -280,6 +307,49 @@ mod tests {
     fn a_split_that_was_applied_is_not_cancelled() {
         let EventKind::SplitApplied { child, .. } = split(1) else { panic!("it is a split") };
         let mut checker = given(Goal::Split(ShardId(1), child.range.start));
+        checker.accepts(split(1));
+        checker.rejects_fact(&ended(Claim::Cancelled), "has taken place");
+    }
+
+    #[test]
+    fn an_earlier_split_counts_only_if_placement_may_have_forgotten_it() {
+        let EventKind::SplitApplied { child, .. } = split(1) else { panic!("it is a split") };
+        let repeated_after = |events: Vec<EventKind>| {
+            let mut checker = CheckerTest::new(CommandsHaveResults::new(&Options::default()));
+            for event in events {
+                checker.accepts(event);
+            }
+            let goal = Goal::Split(ShardId(1), child.range.start).into();
+            checker.accepts_fact(&Fact::CommandGiven { number: 0, goal });
+            checker
+        };
+        let replaced = || EventKind::PlacementDiskReplaced { is_empty: false };
+        repeated_after(vec![split(1), replaced()]).accepts_fact(&ended(Claim::Done));
+        repeated_after(vec![split(1)]).rejects_fact(&ended(Claim::Done), "has not taken place");
+        repeated_after(vec![replaced()]).rejects_fact(&ended(Claim::Done), "has not taken place");
+    }
+
+    #[test]
+    fn a_forgotten_split_may_take_place_although_its_repetition_is_cancelled() {
+        let EventKind::SplitApplied { child, .. } = split(1) else { panic!("it is a split") };
+        let (shard, key) = (ShardId(1), child.range.start);
+        let repeated = || {
+            let mut checker = given(Goal::Split(shard, key));
+            checker.accepts(EventKind::PlacementDiskReplaced { is_empty: true });
+            checker.accepts_fact(&ended(Claim::Unknown));
+            checker.accepts_fact(&Fact::CommandGiven {
+                number: 0,
+                goal: Goal::Split(shard, key).into(),
+            });
+            checker
+        };
+        let mut checker = repeated();
+        checker.accepts(split(1));
+        checker.accepts_fact(&ended(Claim::Cancelled));
+
+        let mut checker = repeated();
+        let step = PlacementStep::Split { key, child: child.shard };
+        checker.accepts(EventKind::PlacementStep { shard, step });
         checker.accepts(split(1));
         checker.rejects_fact(&ended(Claim::Cancelled), "has taken place");
     }
