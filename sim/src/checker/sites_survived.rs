@@ -8,13 +8,12 @@ use std::collections::BTreeSet;
 use std::rc::Rc;
 use std::time::Duration;
 
-use super::commands_have_results::layout;
 use super::disks::Disks;
 use super::{Property, PropertyInfo, Topic, names};
 use crate::options::Options;
 use shardscope_core::event::{Event, EventKind};
 use shardscope_core::id::{NodeId, ShardId};
-use shardscope_core::probe::{Claim, ClusterState, Fact, Goal, ShardFact};
+use shardscope_core::probe::{ClusterState, Fact, Goal, ShardFact};
 use shardscope_core::runtime::Time;
 
 /// For how long after a fault placement may still believe that a node has failed.
@@ -27,8 +26,6 @@ pub(crate) struct SitesSurvived {
     rested: Vec<(Rc<ClusterState>, usize)>,
     /// The operator's moves and merges that have no result yet, by their numbers.
     commands: Vec<(usize, ShardId)>,
-    /// The operator's moves whose result is open or unknown. Placement may find their targets on the nodes again.
-    moves: Vec<(usize, Rc<Goal>)>,
     /// When some node was last sick.
     fault_at: Option<Time>,
 }
@@ -43,7 +40,6 @@ impl SitesSurvived {
             sites: options.nodes_by_site(),
             rested: Vec::new(),
             commands: Vec::new(),
-            moves: Vec::new(),
             fault_at: None,
         }
     }
@@ -73,9 +69,6 @@ impl SitesSurvived {
         compared: &mut u64,
     ) -> Result<(), String> {
         let new = voters(shard);
-        if self.moves.iter().any(|(_, goal)| **goal == layout(shard.shard, &shard.members)) {
-            return Ok(());
-        }
         for (then, at) in &self.rested {
             let before = &then.shards[*at];
             if !before.range.overlaps(&shard.range) || before.members == shard.members {
@@ -109,8 +102,9 @@ impl Property for SitesSurvived {
     }
 
     fn check_event(&mut self, event: &Event, _: &mut u64) -> Result<(), String> {
-        // Placement may have forgotten a change halfway, or may repeat an operator's old move.
-        if let EventKind::PlacementDiskReplaced { .. } = event.kind {
+        // Placement may have forgotten a change halfway, or may repeat an operator's old move that it finds on the nodes.
+        if let EventKind::PlacementDiskReplaced { .. } | EventKind::PlacementRebuilt {} = event.kind
+        {
             self.rested.clear();
         }
         Ok(())
@@ -120,17 +114,11 @@ impl Property for SitesSurvived {
         let mut result = Ok(());
         match fact {
             Fact::CommandGiven { number, goal } => match **goal {
-                Goal::Layout(shard, _) => {
-                    self.commands.push((*number, shard));
-                    self.moves.push((*number, Rc::clone(goal)));
-                }
+                Goal::Layout(shard, _) => self.commands.push((*number, shard)),
                 Goal::Merge(shards) => self.commands.extend(shards.map(|shard| (*number, shard))),
                 _ => {}
             },
-            Fact::CommandEnded { number, claim } => {
-                self.commands.retain(|it| it.0 != *number);
-                self.moves.retain(|it| it.0 != *number || matches!(claim, Claim::Unknown));
-            }
+            Fact::CommandEnded { number, .. } => self.commands.retain(|it| it.0 != *number),
             Fact::ClusterState(state) => {
                 if !state.sick.is_empty() {
                     self.fault_at = Some(state.at);
@@ -176,19 +164,14 @@ mod tests {
     }
 
     #[test]
-    fn a_move_whose_result_is_unknown_may_still_be_carried_out() {
-        let moved = n3_replaced_by(4, &[]);
-        let Fact::ClusterState(state) = &moved else { panic!("it is a state") };
-        let goal = Rc::new(layout(state.shards[0].shard, &state.shards[0].members));
-        let after = |claim| {
-            let mut checker = after_a_start_with(&[]);
-            checker.accepts_fact(&Fact::CommandGiven { number: 0, goal: Rc::clone(&goal) });
-            checker.accepts_fact(&Fact::CommandEnded { number: 0, claim });
-            checker.accepts_fact(&cluster_state(0, &[], |_| ()));
-            checker
-        };
-        after(Claim::Unknown).accepts_fact(&moved);
-        after(Claim::Cancelled).rejects_fact(&moved, "depend on one more site");
+    fn a_layout_from_before_placement_rebuilt_its_data_is_not_compared() {
+        let mut checker = after_a_start_with(&[]);
+        checker.accepts(EventKind::PlacementRebuilt {});
+        checker.accepts_fact(&cluster_state(0, &[], |_| ()));
+        checker.rejects_fact(&n3_replaced_by(4, &[]), "depend on one more site");
+        checker = after_a_start_with(&[]);
+        checker.accepts(EventKind::PlacementRebuilt {});
+        checker.accepts_fact(&n3_replaced_by(4, &[]));
     }
 
     #[test]
