@@ -374,12 +374,7 @@ export class Session {
    * @param {Command} command
    */
   submitAndShow(command) {
-    return this.#inThisRun(async () => {
-      const stays = this.#staysPaused(command);
-      if (!(await this.#submit(command)) || stays) return;
-      const goesOn = this.targetPhase > 0 || this.goal === ENDLESS || this.goal?.until === 'effect';
-      if (!this.store.state.playing || !goesOn) await this.#play(this.#toEffect());
-    });
+    return this.submitTogether(() => [command], 'show');
   }
 
   /**
@@ -387,16 +382,21 @@ export class Session {
    * @param {Command} command
    */
   submitAndAnswer(command) {
-    return this.#inThisRun(async () => {
-      const stays = this.#staysPaused(command);
-      if (!(await this.#submit(command)) || stays) return;
-      const { commentary, playing } = this.store.state;
-      const isUntold = command.type === 'drop_message' && !commentary?.owesAnswer;
-      const goesOn = playing && this.goal !== TO_ANSWER && !commentary?.holdsTimers;
-      if (goesOn || ON_MESSAGES.includes(command.type) || isUntold) return;
-      const hasAnswer = commentary && REQUESTS.includes(command.type);
-      await this.#play(hasAnswer ? TO_ANSWER : this.#toEffect());
-    });
+    return this.submitTogether(() => [command], 'answer');
+  }
+
+  async #showEffect() {
+    const goesOn = this.targetPhase > 0 || this.goal === ENDLESS || this.goal?.until === 'effect';
+    if (!this.store.state.playing || !goesOn) await this.#play(this.#toEffect());
+  }
+
+  /** @param {Command} command */
+  async #showAnswer({ type }) {
+    const { commentary, playing } = this.store.state;
+    const isUntold = type === 'drop_message' && !commentary?.owesAnswer;
+    const goesOn = playing && this.goal !== TO_ANSWER && !commentary?.holdsTimers;
+    if (goesOn || ON_MESSAGES.includes(type) || isUntold) return;
+    await this.#play(commentary && REQUESTS.includes(type) ? TO_ANSWER : this.#toEffect());
   }
 
   /** @param {Command} command */
@@ -409,13 +409,20 @@ export class Session {
 
   /**
    * Submits the commands of one action at one moment.
-   * @param {Command[]} commands
-   * @param {'submit' | 'submitAndShow' | 'submitAndAnswer'} how for the last one
+   * @param {(state: State) => Command[]} commandsFor is called when the earlier actions have taken effect
+   * @param {'show' | 'answer'} [then] continues as `submitAndShow` or `submitAndAnswer` does
    */
-  submitTogether(commands, how) {
-    if (commands.length > 1) this.pause();
-    for (const [i, command] of commands.entries())
-      this[i === commands.length - 1 ? how : 'submit'](command);
+  submitTogether(commandsFor, then) {
+    return this.#inThisRun(async () => {
+      const commands = commandsFor(this.store.state);
+      const last = commands.pop();
+      if (!last) return;
+      if (commands.length > 0) await this.#pause();
+      for (const command of commands) await this.#submit(command);
+      const stays = this.#staysPaused(last);
+      if (!(await this.#submit(last)) || stays || !then) return;
+      await (then === 'show' ? this.#showEffect() : this.#showAnswer(last));
+    });
   }
 
   /** Leaves the script of a lesson at this moment, and holds the timers. */
@@ -496,7 +503,7 @@ export class Session {
    * @returns {Promise<unknown>}
    */
   submit(command) {
-    return this.#inThisRun(() => this.#submit(command));
+    return this.submitTogether(() => [command]);
   }
 
   /**

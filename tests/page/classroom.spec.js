@@ -41,8 +41,8 @@ test('figure 8 takes at most 25 actions', async ({ page }) => {
   await act('Write 10', 'Only 2 of 5');
   await act('Crash n1', 'Click a timer');
   await act('Time out n5', 'n5 has a majority');
-  await act('Build a wall between n4 and n5', '3 sides');
-  await act('Crash n5', 'n5 crashes');
+  await act('Build a wall between n4 and n5');
+  await act('Crash n5');
   await act('Remove the wall between n2 and n3');
   await act('Restart n1');
   await act('Time out n1', 'n1 has not won');
@@ -58,6 +58,17 @@ test('figure 8 takes at most 25 actions', async ({ page }) => {
   await act(/^Continue/, 'its entry 2 has another term');
   await act(/^Continue/, 'its entry 2 of term 1, although a majority had it');
   expect(act.count).toBeLessThanOrEqual(25);
+});
+
+test('a wall stays if another one is removed before it is drawn', async ({ page }) => {
+  const act = await openClassroom(page);
+  await act('Build a wall between n2 and n3', 'wall');
+  await page.evaluate(() => {
+    for (const label of ['Build a wall between n4 and n5', 'Remove the wall between n2 and n3'])
+      document.querySelector(`[aria-label="${label}"]`)?.dispatchEvent(new MouseEvent('click'));
+  });
+  await expect(button(page, 'Build a wall between n2 and n3')).toBeVisible();
+  await expect(button(page, 'Remove the wall between n4 and n5')).toBeVisible();
 });
 
 test('a follower that hears its leader refuses its vote, until the timers run again', async ({

@@ -37,7 +37,7 @@ export class Handles {
     addEventListener('pointerup', ({ clientY }) => {
       const { press } = this;
       this.press = null;
-      if (press && Math.abs(clientY - press.y) >= CUT_MIN) this.#toggleWall(press.node);
+      if (press && Math.abs(clientY - press.y) >= CUT_MIN) this.#setWall(press.node, true);
     });
     addEventListener('pointercancel', () => {
       this.press = null;
@@ -86,7 +86,7 @@ export class Handles {
     const toggle = (/** @type {MouseEvent} */ event) => {
       event.stopPropagation();
       // The second click of a double click is ignored.
-      if (event.detail !== 2) this.#toggleWall(left);
+      if (event.detail !== 2) this.#setWall(left, !hasWall);
     };
     const press = (/** @type {PointerEvent} */ { clientY, button }) => {
       this.press = button === 0 && !hasWall ? { node: left, y: clientY } : null;
@@ -122,16 +122,18 @@ export class Handles {
     });
   }
 
-  /** @param {number} node the one to the left of the gap */
-  #toggleWall(node) {
-    const [{ view, sceneDetails }, { geometry }] = [this.store.state, this.scene];
-    if (!view || !geometry) return;
-    const sides = sidesOf(view, sceneDetails);
-    const index = sides.findIndex((side) => side.at(-1) === node);
-    const hasWall = index >= 0 && sides.length > 1;
-    const commands = hasWall
-      ? removeWall(sides, index, view)
-      : [buildWall(geometry.size.order, node)];
-    this.session.submitTogether(commands, 'submitAndShow');
+  /**
+   * @param {number} node the one to the left of the gap
+   * @param {boolean} isWanted
+   */
+  #setWall(node, isWanted) {
+    const order = this.scene.geometry?.size.order ?? [];
+    this.session.submitTogether(({ view, sceneDetails }) => {
+      if (!view) return [];
+      const sides = sidesOf(view, sceneDetails);
+      const index = sides.slice(0, -1).findIndex((side) => side.at(-1) === node);
+      if (isWanted === index >= 0) return [];
+      return isWanted ? [buildWall(order, node)] : removeWall(sides, index, view);
+    }, 'show');
   }
 }

@@ -72,10 +72,12 @@ export class Tools {
    * @param {boolean} staysPaused so that the user can combine several faults at one moment
    */
   #submit(id, staysPaused) {
-    const { view, selection, sceneDetails, commentary } = this.store.state;
-    const button =
-      view && buttonsFor(view, selection, sceneDetails).find((other) => other.id === id);
-    if (!button) return;
+    const { view, selection, commentary } = this.store.state;
+    const find = (/** @type {State} */ state) =>
+      state.view &&
+      buttonsFor(state.view, selection, state.sceneDetails).find((it) => it.id === id);
+    const button = find(this.store.state);
+    if (!view || !button) return;
     // The toolbar would hide the new replica or the lost message, and on a phone the split or an exercise's switches.
     if (
       (selection.kind === 'place' && !this.store.state.isDetailed) ||
@@ -84,8 +86,11 @@ export class Tools {
       (commentary?.lesson?.isTurn && innerWidth < PHONE_MAX)
     )
       this.store.set(selectionFor(view, 'none:0'));
-    const how = staysPaused ? 'submit' : 'submitAndAnswer';
-    this.session.submitTogether([...button.before, button.command], how);
+    const commandsFor = (/** @type {State} */ state) => {
+      const now = find(state);
+      return now?.label === button.label ? [...now.before, now.command] : [];
+    };
+    this.session.submitTogether(commandsFor, staysPaused ? undefined : 'answer');
   }
 
   /**
@@ -123,7 +128,7 @@ export class Tools {
     const commands = (running.length > 0 ? running : nodes).map(
       ({ id }) => /** @type {const} */ ({ type, node: id }),
     );
-    this.session.submitTogether(commands, 'submitAndShow');
+    this.session.submitTogether(() => commands, 'show');
   }
 }
 

@@ -72,7 +72,7 @@ export class Exhibit {
     const repairs = nodes
       .filter((it) => it.noClients)
       .map(({ id }) => ({ type: 'reconnect', node: id, to: 'clients' }));
-    const reconnect = () => session.submitTogether(repairs, 'submitAndAnswer');
+    const reconnect = () => session.submitTogether(() => [...repairs], 'answer');
     return html`<span class="by-hand">
       ${ifAllowed('write', html`<button type="button" @click=${() => session.submitAndAnswer({ type: 'write', key, value })}>Write ${value}</button>`)}
       ${ifAllowed('read', html`<button type="button" aria-label="Read key ${key}" @click=${() => session.submitAndAnswer({ type: 'read', key })}>Read<span class="roomy">key ${key}</span></button>`)}
