@@ -191,14 +191,9 @@ impl State {
         self.store.layout(shard)
     }
 
-    /// The nodes in the target layout of `shard`, if placement is changing the shard now or has yet to resume that.
+    /// The nodes in the target layout of `shard`, if placement is changing the shard now.
     pub(super) fn unreached_target(&self, shard: ShardId) -> Option<BTreeSet<NodeId>> {
-        let (target, known) = (self.target(shard), self.store.shard(shard));
-        let is_unreached = target
-            .as_ref()
-            .is_some_and(|it| known.is_none_or(|known| !it.is_reached(&known.members)));
-        (is_unreached || self.is_changing(shard))
-            .then(|| target.unwrap_or_default().nodes().collect())
+        self.is_changing(shard).then(|| self.target(shard).unwrap_or_default().nodes().collect())
     }
 
     pub(super) fn target_voters(&self, shard: ShardId) -> Option<BTreeSet<NodeId>> {

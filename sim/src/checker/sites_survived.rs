@@ -62,6 +62,15 @@ impl SitesSurvived {
         })
     }
 
+    fn note_rest(&mut self, state: &Rc<ClusterState>, at: usize) {
+        let (shard, count) = (&state.shards[at], self.rested.len());
+        self.rested.retain(|(then, at)| !then.shards[*at].range.overlaps(&shard.range));
+        // After a loss of its data, placement resumes a move only when it hears from the leader.
+        if self.rested.len() < count || shard.misplaced.is_empty() {
+            self.rested.push((Rc::clone(state), at));
+        }
+    }
+
     fn check(
         &self,
         shard: &ShardFact,
@@ -126,9 +135,7 @@ impl Property for SitesSurvived {
                 for (at, shard) in state.shards.iter().enumerate() {
                     if shard.target.is_none() && state.has_placement {
                         result = result.and(self.check(shard, state, compared));
-                        self.rested
-                            .retain(|(then, at)| !then.shards[*at].range.overlaps(&shard.range));
-                        self.rested.push((Rc::clone(state), at));
+                        self.note_rest(state, at);
                     }
                 }
             }
@@ -164,14 +171,17 @@ mod tests {
     }
 
     #[test]
-    fn a_layout_from_before_placement_rebuilt_its_data_is_not_compared() {
-        let mut checker = after_a_start_with(&[]);
-        checker.accepts(EventKind::PlacementRebuilt {});
-        checker.accepts_fact(&cluster_state(0, &[], |_| ()));
-        checker.rejects_fact(&n3_replaced_by(4, &[]), "depend on one more site");
-        checker = after_a_start_with(&[]);
-        checker.accepts(EventKind::PlacementRebuilt {});
-        checker.accepts_fact(&n3_replaced_by(4, &[]));
+    fn placement_may_resume_a_move_after_it_has_rebuilt_its_data() {
+        let rebuilt_with = |misplaced: &[NodeId]| {
+            let mut checker = after_a_start_with(&[]);
+            checker.accepts(EventKind::PlacementRebuilt {});
+            checker.accepts_fact(&cluster_state(0, &[], |state| {
+                state.shards[0].misplaced.extend(misplaced);
+            }));
+            checker
+        };
+        rebuilt_with(&[NodeId(3), NodeId(4)]).accepts_fact(&n3_replaced_by(4, &[]));
+        rebuilt_with(&[]).rejects_fact(&n3_replaced_by(4, &[]), "depend on one more site");
     }
 
     #[test]
