@@ -2,8 +2,10 @@
 //! sends entries again within two heartbeat intervals and 200 ms (etcd: `MsgHeartbeatResp` resumes a paused follower).
 //!
 //! The reply to a heartbeat is of the same kind as that to an append. A follower with a slow disk may still be storing an
-//! earlier append, so the count begins again with each reply that comes too late.
+//! earlier append, so the count begins again with each reply that comes too late. A leader whose apply loop is stuck
+//! is not checked, because it cannot read the snapshot that the follower may need.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use litemap::LiteMap;
@@ -30,6 +32,8 @@ pub(crate) struct LostAppendRepeated {
     heartbeat: Duration,
     /// The last append to each follower, until it arrives.
     appends: LiteMap<Stream, Append>,
+    /// The replicas whose apply loop is stuck.
+    stuck: BTreeSet<(ShardId, NodeId)>,
 }
 
 struct Append {
@@ -45,14 +49,26 @@ struct Append {
 
 impl LostAppendRepeated {
     pub(crate) fn new(options: &Options) -> Self {
-        Self { heartbeat: Duration::from_millis(options.heartbeat_ms), appends: LiteMap::new() }
+        let heartbeat = Duration::from_millis(options.heartbeat_ms);
+        Self { heartbeat, appends: LiteMap::new(), stuck: BTreeSet::new() }
+    }
+
+    fn note_apply_loop(&mut self, event: &EventKind) {
+        match *event {
+            EventKind::ApplyHeld { node, shard, .. } => _ = self.stuck.insert((shard, node)),
+            EventKind::ApplyReleased { node, shard, .. }
+            | EventKind::ReplicaStarted { node, shard, .. } => {
+                _ = self.stuck.remove(&(shard, node))
+            }
+            _ => {}
+        }
     }
 
     fn check_reply(&mut self, stream: Stream, now: Time) -> Result<(), String> {
         let Some(append) = self.appends.get_mut(&stream).filter(|it| it.is_lost) else {
             return Ok(());
         };
-        if !std::mem::take(&mut append.is_reached) {
+        if !std::mem::take(&mut append.is_reached) || self.stuck.contains(&(stream.0, stream.1)) {
             return Ok(());
         } else if append.heartbeats == 0 {
             append.first_at = now;
@@ -143,6 +159,7 @@ impl Property for LostAppendRepeated {
             }
             _ => {}
         }
+        self.note_apply_loop(&event.kind);
         Ok(())
     }
 
@@ -153,5 +170,29 @@ impl Property for LostAppendRepeated {
             }
         }
         Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use shardscope_core::id::ReplicaId;
+
+    #[test]
+    fn a_leader_is_excused_only_while_its_apply_loop_is_stuck() {
+        let (shard, node, replica) = (ShardId(1), NodeId(1), ReplicaId(1));
+        let stream = (shard, node, NodeId(2));
+        let is_accepted_after = |event| {
+            let mut checker = LostAppendRepeated::new(&Options::default());
+            checker.note_apply_loop(&EventKind::ApplyHeld { node, shard, replica });
+            checker.note_apply_loop(&event);
+            let (first_at, last_at) = (Time::ZERO, Time::ZERO);
+            let (is_lost, is_reached, heartbeats) = (true, true, HEARTBEATS_MAX);
+            let append = Append { id: 1, is_lost, is_reached, heartbeats, first_at, last_at };
+            checker.appends.insert(stream, append);
+            checker.check_reply(stream, Time::ZERO + Duration::from_secs(9)).is_ok()
+        };
+        assert!(is_accepted_after(EventKind::ApplyReleased { node: NodeId(2), shard, replica }));
+        assert!(!is_accepted_after(EventKind::ApplyReleased { node, shard, replica }));
     }
 }
