@@ -118,17 +118,14 @@ export class Tools {
    * @param {number[]} [ids] the selected one if it is left out
    */
   toggleCrash(ids = [this.store.state.selection.node]) {
-    const nodes = this.store.state.view?.nodes.filter(({ id }) => ids.includes(id)) ?? [];
-    if (nodes.length === 0) {
-      this.store.set({ notice: 'Select a node first: K then crashes it, or restarts it' });
-      return;
-    }
-    const running = nodes.filter(({ status }) => status !== 'down');
-    const type = running.length > 0 ? 'crash' : 'restart';
-    const commands = (running.length > 0 ? running : nodes).map(
-      ({ id }) => /** @type {const} */ ({ type, node: id }),
-    );
-    this.session.submitTogether(() => commands, 'show');
+    this.session.submitTogether(({ view }) => {
+      const nodes = view?.nodes.filter(({ id }) => ids.includes(id)) ?? [];
+      if (nodes.length === 0)
+        this.store.set({ notice: 'Select a node first: K then crashes it, or restarts it' });
+      const running = nodes.filter(({ status }) => status !== 'down');
+      const type = running.length > 0 ? 'crash' : 'restart';
+      return (running.length > 0 ? running : nodes).map(({ id }) => ({ type, node: id }));
+    }, 'show');
   }
 }
 
