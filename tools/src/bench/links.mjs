@@ -3,6 +3,7 @@
 
 import { readFileSync } from "node:fs";
 import { pathToFileURL } from "node:url";
+import { isDeepStrictEqual } from "node:util";
 import { inflateRawSync } from "node:zlib";
 
 import { chromium } from "@playwright/test";
@@ -26,7 +27,7 @@ async function until(run, script, isDone) {
   for (const end = Date.now() + TIMEOUT_MS; ; ) {
     const value = await run(script);
     if (isDone(value)) return value;
-    if (Date.now() > end) return "";
+    if (Date.now() > end) throw new Error(`the page is stuck: ${script}`);
     await new Promise((resolve) => setTimeout(resolve, 20));
   }
 }
@@ -38,13 +39,14 @@ async function countIdentical(run) {
   for (const { hash, recording, digest } of expected) {
     await run(`location.hash = ${JSON.stringify(hash)}`);
     const shown = "return document.querySelector('[data-testid=digest]').textContent";
-    const isThere = await until(run, shown, (text) => text.includes(digest));
+    await until(run, shown, (text) => text.includes(digest));
     await run("document.getElementById('share').click()");
-    const address = await until(run, "return location.hash", (text) => text.includes("&steps="));
+    const address = await until(run, "return location.hash", (text) => text.length > 1 && text !== `#${hash}`);
     await run("document.getElementById('share-dialog').hidePopover()");
-    const packed = address.slice(1).split("&")[0] ?? "";
-    const shared = packed && inflateRawSync(Buffer.from(packed, "base64url")).toString();
-    if (isThere && shared === recording) count += 1;
+    const shared = JSON.parse(inflateRawSync(Buffer.from(address.slice(1), "base64url")).toString());
+    // The page adds where its reader is.
+    delete shared.session;
+    if (isDeepStrictEqual(shared, JSON.parse(recording))) count += 1;
     else console.error(`the run with digest ${digest} differs`);
   }
   return count;

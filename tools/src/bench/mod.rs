@@ -23,7 +23,6 @@ mod phases;
 mod processes;
 mod real_split;
 mod recorder;
-mod sizes;
 mod split;
 mod story;
 mod waiting;
@@ -80,7 +79,6 @@ fn measure(section: Section, runs: u32, page: &mut page::Page) -> Measured {
         Section::Phases => Measured::all([phases::measure(), halves::measure()]),
         Section::Split => Measured::all([split::measure(runs)]).and(real_split::measure(runs)),
         Section::Large => Measured::default().and(large::measure(runs)),
-        Section::Sizes => Measured::default().and(page.with(sizes::measure)),
         Section::Wasm => Measured::default().and(page.with(|page| wasm::measure(page, runs))),
         Section::Faults => Measured::default().and(page.with(|page| faults::measure(page, runs))),
         Section::Waiting => Measured::default().and(page.with(waiting::measure)),

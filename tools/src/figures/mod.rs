@@ -33,8 +33,6 @@ pub enum Section {
     Split,
     /// Stalls, memory and rolling restarts of real processes with millions of keys
     Large,
-    /// Gzipped sizes of the page
-    Sizes,
     /// Speed of wasm compared with native code
     Wasm,
     /// Speed under every kind of fault
@@ -53,7 +51,7 @@ pub enum Section {
 
 impl Section {
     /// All sections, in the order in which they are measured.
-    pub const ALL: [Section; 19] = [
+    pub const ALL: [Section; 18] = [
         Section::Writes,
         Section::Idle,
         Section::Processes,
@@ -65,7 +63,6 @@ impl Section {
         Section::Phases,
         Section::Split,
         Section::Large,
-        Section::Sizes,
         Section::Wasm,
         Section::Faults,
         Section::Waiting,
