@@ -75,10 +75,10 @@ export class Exhibit {
     const reconnect = () => session.submitTogether(() => [...repairs], 'answer');
     return html`<span class="by-hand">
       ${ifAllowed('write', html`<button type="button" @click=${() => session.submitAndAnswer({ type: 'write', key, value })}>Write ${value}</button>`)}
-      ${ifAllowed('read', html`<button type="button" aria-label="Read key ${key}" @click=${() => session.submitAndAnswer({ type: 'read', key })}>Read<span class="roomy">key ${key}</span></button>`)}
+      ${ifAllowed('read', html`<button type="button" aria-label="Read key ${key}" @click=${() => session.submitAndAnswer({ type: 'read', key })}>Read <span class="roomy">key ${key}</span></button>`)}
       ${isTurn && shards.length === 1 && shard && key > shard.first ? ifAllowed('split', html`<button type="button" @click=${() => session.submitAndAnswer({ type: 'split', shard: shard.id, key })}>Split at key ${key}</button>`) : nothing}
       ${repairs.length > 0 && state.commands.includes('reconnect') ? html`<button type="button" title="Let the client reach all nodes again" @click=${reconnect}>Reconnect</button>` : nothing}
-      ${canAsk ? html`<button type="button" aria-haspopup="dialog" aria-label="Ask the cluster" title="Who can win? Can this entry be lost?" @click=${() => this.ask.open()}>Ask<span class="roomy">the cluster</span></button>` : nothing}
+      ${canAsk ? html`<button type="button" aria-haspopup="dialog" aria-label="Ask the cluster" title="Who can win? Can this entry be lost?" @click=${() => this.ask.open()}>Ask <span class="roomy">the cluster</span></button>` : nothing}
       ${isClassroom(state) ? html`<button type="button" aria-haspopup="dialog" @click=${() => this.given.open()}>Set the logs</button>` : nothing}
       ${ifAllowed('release_timers', html`<button type="button" class="rule timers" role="switch" aria-checked=${holdsTimers} @click=${() => (holdsTimers ? session.submitAndShow({ type: 'release_timers' }) : session.submit({ type: 'hold_timers' }))}><i></i>Hold timers</button>`)}
     </span>`;
