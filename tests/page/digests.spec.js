@@ -29,10 +29,13 @@ const essence = ({ outageNs, events }) => ({ outageNs, events: events.map(({ tex
 /** @param {Run} run */
 async function compareWithNative(run) {
   const { runs, plan, later, replays } = await nativeRuns();
+  // In Firefox, each script would get its own copy of the module, and memory would run out.
+  await run(
+    'window.loaded = import(location.href).then((module) => module.default().then(() => module))',
+  );
   /** @param {string} recording @param {string} answer an expression about `engine`, at the end of the recording */
   const after = (recording, answer) =>
-    run(`return import(location.href).then(async (module) => {
-      await module.default();
+    run(`return window.loaded.then((module) => {
       const engine = new module.Engine();
       engine.openRecording(${JSON.stringify(recording)});
       engine.advance(engine.head(null), {}, Infinity);
