@@ -58,7 +58,7 @@ impl LostAppendRepeated {
             EventKind::ApplyHeld { node, shard, .. } => _ = self.stuck.insert((shard, node)),
             EventKind::ApplyReleased { node, shard, .. }
             | EventKind::ReplicaStarted { node, shard, .. } => {
-                _ = self.stuck.remove(&(shard, node))
+                _ = self.stuck.remove(&(shard, node));
             }
             _ => {}
         }
