@@ -1,25 +1,21 @@
 // While the page waits for a click, the cluster keeps serving. It stops when nobody watches, and on request.
 
-import { allowMotion, button, digest, expect, open, reachPhase, runPhases, test } from './scope.js';
+import {
+  advances,
+  allowMotion,
+  button,
+  digest,
+  expect,
+  open,
+  reachPhase,
+  runPhases,
+  test,
+} from './scope.js';
 
 /** @import { Page } from '@playwright/test' */
 
 /** @param {Page} page */
 const timeNs = async (page) => Number(await page.getByTestId('time').getAttribute('data-ns'));
-
-/**
- * Whether virtual time advances within thirty frames, after ten frames for an answer that was under way.
- * @param {Page} page
- */
-function advances(page) {
-  return page.evaluate(async () => {
-    const after = async (/** @type {number} */ frames) => {
-      for (let i = 0; i < frames; i += 1) await new Promise(requestAnimationFrame);
-      return document.getElementById('time')?.dataset.ns;
-    };
-    return (await after(10)) !== (await after(30));
-  });
-}
 
 test.beforeEach(({ page }) => allowMotion(page));
 

@@ -1,6 +1,7 @@
 // The four phases, clicked through.
 
 import {
+  advances,
   allowMotion,
   button,
   columnOf,
@@ -177,9 +178,7 @@ test('a phase button goes back for good while the next phase runs', async ({ pag
   await expect(button(page, 'Play')).toBeVisible();
   // The phase would start again with the next frames. A step forward may rightly repeat its start.
   await button(page, 'Step back').click();
-  await page.evaluate(async () => {
-    for (let i = 0; i < 30; i += 1) await new Promise(requestAnimationFrame);
-  });
+  await expect.poll(() => advances(page)).toBe(false);
   await expect(page.locator('body')).toHaveAttribute('data-phase', '1');
   await expect(button(page, 'Next phase')).toContainText('Split the hot shard in two');
 });

@@ -301,3 +301,17 @@ export function nodesWith(page, state, words) {
 export function allowMotion(page) {
   return page.emulateMedia({ reducedMotion: 'no-preference' });
 }
+
+/**
+ * Whether virtual time advances within thirty frames, after ten frames for an answer that was under way.
+ * @param {Page} page
+ */
+export function advances(page) {
+  return page.evaluate(async () => {
+    const after = async (/** @type {number} */ frames) => {
+      for (let i = 0; i < frames; i += 1) await new Promise(requestAnimationFrame);
+      return document.getElementById('time')?.dataset.ns;
+    };
+    return (await after(10)) !== (await after(30));
+  });
+}
