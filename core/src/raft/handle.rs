@@ -253,14 +253,16 @@ impl RaftHandle {
             request.leader_commit = None;
         }
         let (has_entries, previous) = (!request.entries.is_empty(), request.prev_log_id);
-        let _busy = has_entries.then(|| self.mark_busy());
+        let busy = has_entries.then(|| self.mark_busy());
         if has_entries {
             self.storing_since.update(|since| since.or_else(|| Some(C::now())));
         }
         let result = self.raft.append_entries(request).await.ok();
         let interval = Duration::from_millis(self.raft.config().heartbeat_interval);
+        drop(busy);
         if has_entries {
-            self.storing_since.set(None);
+            // A later append may still wait for the disk.
+            self.storing_since.set(self.workload.is_busy().then(C::now));
         } else if self.storing_since.get().is_some_and(|since| C::now() - since > interval) {
             // OpenRaft answers heartbeats although the disk is stuck. A leader that needs this replica for its quorum
             // would then never step down, even if other replicas could commit without it.

@@ -64,3 +64,23 @@ fn entries_are_sent_only_once_to_a_follower_with_a_slow_disk() {
         assert_eq!(appends, 1, "{flush_ms} ms");
     }
 }
+
+/// The leader repeats its first append at 0.86 s, with one more entry. The follower has stored the first one at 1.3 s.
+#[test]
+fn a_follower_that_has_stored_only_the_first_of_two_appends_stops_answering_heartbeats() {
+    let script = "after 100 ms slow_disk n3 1200 ms; write 1 1; after 300 ms write 2 2; \
+                  slow_disk n3 5 s; wait 1150 ms";
+    let events = observe(&mut run(&Options::seeded(7), script), "", 1);
+    let replies = count(&events, |it| {
+        matches!(
+            it,
+            EventKind::MessageSent {
+                kind: MessageKind::Append,
+                reply: true,
+                from: Endpoint::Node(NodeId(3)),
+                ..
+            }
+        )
+    });
+    assert_eq!(replies, 0);
+}
