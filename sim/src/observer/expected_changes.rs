@@ -40,6 +40,8 @@ impl ExpectedChanges {
             EventKind::PlacementCrashed { .. } => {
                 self.0.retain(|(_, durable)| *durable < event.time);
             }
+            // Placement may have redirected these moves, and `update` can miss a short drain.
+            EventKind::DrainEnded { node } => self.0.retain(|it| !nodes(&it.0).contains(node)),
             EventKind::PlacementDiskReplaced { .. } => self.0.clear(),
             _ => {}
         }

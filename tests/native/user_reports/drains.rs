@@ -128,3 +128,11 @@ fn all_first_nodes_can_be_removed_for_good() {
     );
     assert_eq!(run.descriptors().len(), 2);
 }
+
+/// The drain begins and ends between two of the reports that property `T4` reads.
+#[test]
+fn a_move_that_a_short_drain_has_redirected_is_not_overdue() {
+    let script = "after 1 s cut_off n1 from=placement; move shard_a voters n4 n2 n3; drain n3; \
+                  after 100 ms undrain n3; after 1 s reconnect n1 to=placement; wait 25 s";
+    assert!(!is_used(&run(&Options::default(), script), 1));
+}
