@@ -11,6 +11,7 @@ use crate::view::{
     DiskFault, Fault, Handover, Interruption, MissingVoter, Obstacle, Statement, Trouble,
 };
 use crate::words::list;
+use shardscope_runtime::order::inserted;
 
 /// More ranges than this are counted, not listed.
 const RANGES_MAX: usize = 2;
@@ -282,7 +283,7 @@ fn election(obstacle: &Obstacle) -> String {
 /// The names of two groups of nodes, if these are exactly all links between them.
 fn two_sides(links: &[(u16, u16)]) -> Option<[String; 2]> {
     let beyond = |node: u16| -> BTreeSet<u16> {
-        links.iter().filter(|link| link.0 == node).map(|link| link.1).collect()
+        inserted(links.iter().filter(|link| link.0 == node).map(|link| link.1))
     };
     let right = beyond(links.iter().min()?.0);
     let left = beyond(*right.first()?);
