@@ -89,15 +89,17 @@ impl State {
     pub(super) fn start_take_over(&mut self, shard: ShardId, follower: Member) {
         let (last_at, asked) = (Some(self.now()), self.work.take_overs.entry(shard).or_default());
         *asked = TakeOvers { count: asked.count + 1, last_at };
-        self.spawn(self.placement().take_over(shard, follower));
+        self.spawn(self.placement().take_over(shard, follower, last_at));
     }
 }
 
 impl Placement {
-    /// Orders `follower` to take over, if its leader has to go.
-    async fn take_over(self, shard: ShardId, follower: Member) {
+    /// Orders `follower` to take over, if its leader has to go. Only the shard's latest request gives that order,
+    /// because a follower that was paused answers all earlier ones at once.
+    async fn take_over(self, shard: ShardId, follower: Member, asked_at: Option<Time>) {
         let status = self.order(shard, follower.node, PlacementOrder::Status).await;
         if matches!(status, Some(OrderReply::NotLeader(Some(it))) if self.state().must_not_lead(it))
+            && self.state().work.take_overs.get(&shard).is_some_and(|it| it.last_at == asked_at)
         {
             self.state().record_step(shard, PlacementStep::Transfer { to: follower.node });
             self.order(shard, follower.node, PlacementOrder::Transfer { to: follower.replica })

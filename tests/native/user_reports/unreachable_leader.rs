@@ -104,3 +104,14 @@ fn dead_members_do_not_delay_the_search_for_a_leader() {
     let simulation = run(&Options::seeded(1), script);
     assert_eq!(simulation.descriptors()[0].members.len(), 1);
 }
+
+/// Each of the operator's commands makes placement ask the follower again.
+#[test]
+fn a_follower_that_was_paused_gets_one_order_to_take_over() {
+    let script = format!(
+        "after 1 s cut_off n1 from=placement\nafter 3400 ms pause n2\n{}wait 200 ms",
+        "after 110 ms drain n5\nafter 110 ms undrain n5\n".repeat(5)
+    );
+    let events = observe(&mut run(&Options::seeded(7), &script), "resume n2", 1);
+    assert_eq!(count(&events, |it| matches!(it, EventKind::PlacementStep { .. })), 1);
+}
