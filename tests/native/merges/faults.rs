@@ -7,7 +7,7 @@
 //! A frozen shard serves nothing, and thaws without placement. The time limit of `T1` holds for its keys only while the
 //! left shard can serve too, because that shard's log decides the merge.
 
-use shardscope_sim::view::Handover;
+use shardscope_sim::view::{Availability, Handover};
 use shardscope_sim::{
     Event, EventKind, MergeFailure, NodeId, Options, ReadFrom, ReadPolicy, ReplayPlan, ShardId,
     Simulation,
@@ -266,4 +266,24 @@ fn a_change_of_a_replay_does_not_move_a_fault_past_the_merge() {
     let plan = ReplayPlan::from_run(&run(&two_shards(7), &script));
     let outcome = plan.with_change("read 1").and_then(|plan| plan.replay(7)).expect("it runs");
     assert!(outcome.outage_ns > 1_000_000_000, "{outcome:?}");
+}
+
+/// The writes that waited with the freeze succeed, although their leader seemed to have no quorum.
+#[test]
+fn a_frozen_shard_is_not_shown_as_writable() {
+    let appends = |verb| ["n1", "n3"].map(|to| format!("{verb} n2 {to} kind=append")).join("\n");
+    let mut shown = Vec::new();
+    for ms in (20..50).step_by(3) {
+        let mut run = under_load(&two_shards(7));
+        let (hold, release) = (appends("hold"), appends("release"));
+        continue_with(&mut run, &format!("{MERGE}\nwait {ms} ms\n{hold}\nwait 40 ms\n{release}"));
+        for _ in 0..40 {
+            continue_with(&mut run, "wait 1 ms");
+            let shards = run.view().shards.into_iter();
+            let frozen = shards.filter(|it| it.handover == Some(Handover::Frozen));
+            shown.extend(frozen.map(|it| it.availability));
+        }
+    }
+    shown.dedup();
+    assert_eq!(shown, [Availability::Unavailable]);
 }

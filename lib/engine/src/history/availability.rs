@@ -382,6 +382,10 @@ impl Availability {
         self.frozen.contains(shard)
     }
 
+    pub(super) fn is_in_frozen_shard(&self, segment: &Segment) -> bool {
+        segment.shard.is_some_and(|shard| self.is_frozen(shard))
+    }
+
     /// Forces the next `update` to recompute availability.
     pub fn invalidate(&mut self) {
         self.ranges.clear();

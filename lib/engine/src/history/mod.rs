@@ -193,6 +193,10 @@ impl OutageHistory {
         let refuted_ns = self.availability.refuted_until((first, last), inferred_ns);
         let inferred_ns = refuted_ns.unwrap_or(inferred_ns);
         let inferred = match segment {
+            // An earlier write says nothing about a shard that has been frozen since.
+            Some(segment) if self.availability.is_in_frozen_shard(segment) => {
+                segment.availability()
+            }
             _ if refuted_ns.is_some_and(|ns| now_ns < ns + OUTAGE_MIN_NS) => {
                 view::Availability::Writable
             }
