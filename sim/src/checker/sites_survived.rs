@@ -142,7 +142,11 @@ impl Property for SitesSurvived {
             _ => {}
         }
         let commands = &self.commands;
-        self.rested.retain(|(then, at)| commands.iter().all(|it| it.1 != then.shards[*at].shard));
+        // A command for a shard that did not exist then may concern any keys.
+        self.rested.retain(|(then, at)| {
+            let position = |shard| then.shards.iter().position(|it| it.shard == shard);
+            commands.iter().all(|it| position(it.1).is_some_and(|named| named != *at))
+        });
         result
     }
 }
@@ -182,6 +186,17 @@ mod tests {
         };
         rebuilt_with(&[NodeId(3), NodeId(4)]).accepts_fact(&n3_replaced_by(4, &[]));
         rebuilt_with(&[]).rejects_fact(&n3_replaced_by(4, &[]), "depend on one more site");
+    }
+
+    #[test]
+    fn an_operator_may_move_a_shard_that_has_just_been_split_off() {
+        let mut checker = after_a_start_with(&[]);
+        let goal = Rc::new(Goal::Layout(ShardId(2), Default::default()));
+        checker.accepts_fact(&Fact::CommandGiven { number: 0, goal });
+        checker.accepts_fact(&cluster_state(1, &[], |state| {
+            state.shards[0].shard = ShardId(2);
+            state.shards[0].members[2].node = NodeId(4);
+        }));
     }
 
     #[test]
