@@ -17,8 +17,7 @@ use crate::options::Options;
 use shardscope_core::event::{Event, EventKind, Role};
 use shardscope_core::id::{ClientId, NodeId, ShardId};
 use shardscope_core::operation::ReadFrom;
-use shardscope_core::order::inserted;
-use shardscope_core::probe::{Fact, ShardFact};
+use shardscope_core::probe::Fact;
 use shardscope_core::runtime::Time;
 use shardscope_core::traffic::{Endpoint, MessageKind};
 
@@ -121,11 +120,11 @@ impl Property for NearestReplicaRead {
     fn check_fact(&mut self, fact: &Fact, _: &Disks, _: &mut u64) -> Result<(), String> {
         if let Fact::ClusterState(state) = fact {
             self.has_sick_node = !state.sick.is_empty();
-            let voters = |shard: &ShardFact| {
+            self.voters.clear();
+            for shard in &state.shards {
                 let voters = shard.members.iter().filter(|member| member.voter);
-                voters.map(|member| member.node).collect()
-            };
-            self.voters = inserted(state.shards.iter().map(|shard| (shard.shard, voters(shard))));
+                self.voters.insert(shard.shard, voters.map(|member| member.node).collect());
+            }
         }
         Ok(())
     }

@@ -67,7 +67,9 @@ impl Property for SplitKeepsVotes {
                 let votes = disks
                     .written_on(*node)
                     .filter_map(|(replica, rows)| Some(((*node, *replica), rows.vote?)));
-                self.votes.extend(votes);
+                for (replica, vote) in votes {
+                    self.votes.insert(replica, vote);
+                }
                 Ok(())
             }
             _ => Ok(()),
