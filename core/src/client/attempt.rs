@@ -109,13 +109,13 @@ impl Client {
                 }
                 state.silent.remove(&node);
                 if reply.is_done() {
-                    state.refusing.remove(&node);
+                    state.refusing.remove(&(shard, node));
                     // Without a known leader, the client would retry a dead voter as soon as it stops avoiding it.
                     if needs_leader && !forward {
                         state.router.set_leader(op.key, node);
                     }
                 } else if !op.operation.is_write() {
-                    state.refusing.insert(node, self.0.runtime.now());
+                    state.refusing.insert((shard, node), self.0.runtime.now());
                 }
                 drop(state);
                 self.handle_reply(op, node, reply)
@@ -154,13 +154,14 @@ impl Client {
     fn choose_target(&self, op: &OperationState) -> Option<Target> {
         let state = self.0.state.borrow();
         let route = state.router.locate(op.key)?;
+        let (shard, version) = (route.descriptor.shard, route.descriptor.epoch.version);
         let source = self.read_source(op);
         let node = if source == ReadFrom::Leader {
             route.target(|node| state.is_silent(node, self.0.runtime.now()))?
         } else {
             let mut nodes: Vec<NodeId> = route.voters().collect();
             if source == ReadFrom::Nearest {
-                state.round_trips.sort_fastest_first(route.descriptor.shard, &mut nodes);
+                state.round_trips.sort_fastest_first(shard, &mut nodes);
             } else {
                 // Followers first, starting with a different one for each client, and the leader
                 // last.
@@ -172,14 +173,14 @@ impl Client {
             }
             // Skip nodes that recently did not answer or refused, unless no others are left.
             let now = self.0.runtime.now();
-            let serves = |node: &NodeId| !state.is_silent(*node, now) && !state.refuses(*node, now);
+            let serves =
+                |node: &NodeId| !state.is_silent(*node, now) && !state.refuses(shard, *node, now);
             if nodes.iter().any(serves) {
                 nodes.retain(serves);
             }
             let attempts = usize::try_from(op.attempts).unwrap_or(0);
             *nodes.get(attempts % nodes.len().max(1))?
         };
-        let (shard, version) = (route.descriptor.shard, route.descriptor.epoch.version);
         let (node, forward) = op.via.map_or((node, false), |via| (via, true));
         Some(Target { shard, version, node, forward })
     }

@@ -75,8 +75,8 @@ struct State {
     round_trips: RoundTrips,
     /// Nodes that failed to answer the last request, and when.
     silent: LiteMap<NodeId, Time>,
-    /// Nodes that refused the last read, and when.
-    refusing: LiteMap<NodeId, Time>,
+    /// Nodes that refused the last read of a shard, and when. They may serve other shards well.
+    refusing: LiteMap<(ShardId, NodeId), Time>,
     /// When the client last asked for the members of each shard.
     refreshed: LiteMap<ShardId, Time>,
     /// Whether a shard is being looked up in the background.
@@ -101,9 +101,9 @@ impl State {
         self.silent.get(&node).is_some_and(|at| now.since(*at) < AVOIDED_FOR)
     }
 
-    /// Whether the node recently refused a read.
-    fn refuses(&self, node: NodeId, now: Time) -> bool {
-        self.refusing.get(&node).is_some_and(|at| now.since(*at) < AVOIDED_FOR)
+    /// Whether the node recently refused a read of `shard`.
+    fn refuses(&self, shard: ShardId, node: NodeId, now: Time) -> bool {
+        self.refusing.get(&(shard, node)).is_some_and(|at| now.since(*at) < AVOIDED_FOR)
     }
 
     /// Whether the client has to measure the round trip to the node.

@@ -111,3 +111,25 @@ fn clients_try_near_replicas_again_after_the_leader_has_changed() {
     let reads = reads(&simulation, A, from);
     assert!(reads.len() > 10 && !reads.contains(&NodeId(1)), "{reads:?}");
 }
+
+/// The near followers of `shard_a` often refuse reads, because their distant leader answers them too late.
+#[test]
+fn a_node_that_refuses_one_shard_still_gets_the_reads_of_another() {
+    let options = Options {
+        clients: 4,
+        client_homes: Vec::new(),
+        initial_shards: 2,
+        far_nodes: vec![NodeId(2)],
+        far_latency_ns: 45_000_000,
+        node_capacity: 0,
+        write_percent: 0,
+        ..options(7)
+    };
+    let script = "wait 2 s\ntransfer_leader shard_a n2\ntransfer_leader shard_b n1\nwait 2 s\nload on\nwait 5 s";
+    let mut simulation = run(&options, script);
+    let from = last_seq(&simulation);
+    continue_with(&mut simulation, "wait 10 s");
+    let reads = reads(&simulation, ShardId(2), from);
+    let far = reads.iter().filter(|node| node.0 == 2).count();
+    assert!(far * 20 < reads.len(), "{far} of {}", reads.len());
+}
