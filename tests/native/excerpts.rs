@@ -42,7 +42,7 @@ const EXCERPTS: &[Excerpt] = &[
     ("transfer", "replica/orders.rs", "execute_as_leader", &[("async fn execute_as_leader", "async fn execute_as_leader"), ("PlacementOrder::Transfer { to } =>", "self.start_transfer("), ("}", "}")]),
     ("remove", "raft/handle.rs", "remove", &[("pub async fn remove", ") -> Result"), ("let change = if", END)]),
     ("destroy", "node/catalog.rs", "destroy", &[("pub(super) fn destroy(", "fn destroy("), ("if needs_tombstone {", "batch.delete_range(replica"), ("rows::put_tombstone", END)]),
-    ("won-back", "client/attempt.rs", "choose_target", &[("/// Chooses the shard and node", "} else {"), ("let (shard, version)", END)]),
+    ("won-back", "client/attempt.rs", "choose_target", &[("/// Chooses the shard and node", "} else {"), ("let (node, forward)", END)]),
     ("merge-start", "placement/merge.rs", "spawn_merge", &[("/// Starts or resumes a merge", END)]),
     ("merge-propose", "replica/merge.rs", "propose_merge_step", &[("/// Proposes a step", "        }"), ("raft.propose(", "raft.propose(")]),
     ("merge-freeze", "raft/state_machine/merge.rs", "apply_freeze", &[("/// Freezes the right shard", END)]),
