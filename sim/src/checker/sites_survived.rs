@@ -2,13 +2,15 @@
 //! the loss of fewer sites (PD: `location-labels`; CockroachDB: the diversity score of its allocator).
 //!
 //! The repair of a failed replica may lower the number, but only if no free node would have been better. Layouts count
-//! only while placement has no work for the shard, because a move passes through an even number of voters.
+//! only while placement has no work for the shard, because a move passes through an even number of voters. They also
+//! need a healthy quorum, because a minority may know only an old layout.
 
 use std::collections::BTreeSet;
 use std::rc::Rc;
 use std::time::Duration;
 
 use super::disks::Disks;
+use super::liveness::has_healthy_quorum;
 use super::{Property, PropertyInfo, Topic, names};
 use crate::options::Options;
 use shardscope_core::event::{Event, EventKind};
@@ -133,7 +135,10 @@ impl Property for SitesSurvived {
                     self.fault_at = Some(state.at);
                 }
                 for (at, shard) in state.shards.iter().enumerate() {
-                    if shard.target.is_none() && state.has_placement {
+                    if shard.target.is_none()
+                        && state.has_placement
+                        && has_healthy_quorum(shard, state)
+                    {
                         result = result.and(self.check(shard, state, compared));
                         self.note_rest(state, at);
                     }
@@ -197,6 +202,13 @@ mod tests {
             state.shards[0].shard = ShardId(2);
             state.shards[0].members[2].node = NodeId(4);
         }));
+    }
+
+    #[test]
+    fn a_layout_is_judged_only_once_a_quorum_runs() {
+        let mut checker = after_a_start_with(&[]);
+        checker.accepts_fact(&n3_replaced_by(4, &[1, 2]));
+        checker.rejects_fact(&n3_replaced_by(4, &[]), "depend on one more site");
     }
 
     #[test]
