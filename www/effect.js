@@ -8,6 +8,11 @@ import { isCatchingUp, lacksQuorum } from './view/headline.js';
 const [EFFECT_SHOWN_NS, RECOVERY_MAX_NS] = [1e9, 12e9];
 /** With held timers: until followers notice that heartbeats have stopped, or have resumed. */
 const HELD_SHOWN_NS = 7e8;
+/**
+ * The run looks for the end of an effect at these intervals of virtual time, and not once a frame. So it pauses at the
+ * same moment at any speed and on any machine, and the user's next command finds the same cluster.
+ */
+export const EFFECT_CHECK_NS = HELD_SHOWN_NS / 2;
 
 /**
  * Whether a fault has stopped writes, and the cluster may still recover by itself. Without a quorum it cannot, and the
@@ -32,7 +37,7 @@ export function hasShownEffect(state, fromNs) {
   // With held timers, nothing more happens once all nodes have started.
   if (state.commentary?.holdsTimers && !state.view?.phase.running)
     return (
-      timeNs > fromNs + (state.sceneDetails?.starting.length ? RECOVERY_MAX_NS : HELD_SHOWN_NS)
+      timeNs >= fromNs + (state.sceneDetails?.starting.length ? RECOVERY_MAX_NS : HELD_SHOWN_NS)
     );
   const isInPhase = state.view?.phase.running && awaitedNode === null;
   const isBusy = owesAnswer || isInPhase || isCatchingUp(state);

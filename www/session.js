@@ -2,7 +2,7 @@
 // stops. Actions run one at a time, so that each sees the effect of the earlier ones, however quickly the user triggers
 // them.
 
-import { hasShownEffect } from './effect.js';
+import { EFFECT_CHECK_NS, hasShownEffect } from './effect.js';
 import { FIGURES_NS } from './engine/stops.js';
 import { clock, sentenceOf } from './format.js';
 import { savedRunOf, stateFor } from './saved-run.js';
@@ -19,7 +19,8 @@ import { continuationOf } from './view/next-action.js';
 
 /**
  * What ends playback. The worker knows all but `effect`: the effect of all commands since that time has been shown.
- * @typedef {{ until: PlaybackEnd } | { until: 'effect', fromNs: number }} Goal
+ * The run waits at `checkNs` until the page has decided that.
+ * @typedef {{ until: PlaybackEnd } | { until: 'effect', fromNs: number, checkNs: number }} Goal
  */
 
 /** @type {[Goal, Goal, Goal, Goal]} */
@@ -299,7 +300,8 @@ export class Session {
     try {
       const { speed, chosenSpeed } = this.store.state;
       const stopsAtEvents = chosenSpeed === 0;
-      this.store.receive(await this.client.call('poll', speed, stopsAtEvents, limitNs), true);
+      const endNs = this.goal?.until === 'effect' ? Math.min(limitNs, this.goal.checkNs) : limitNs;
+      this.store.receive(await this.client.call('poll', speed, stopsAtEvents, endNs), true);
       await this.#inTurn(() => this.#followTarget());
     } catch (error) {
       // The next frame would fail in the same way.
@@ -601,8 +603,10 @@ export class Session {
     const { view } = this.store.state;
     if (!view) return;
     const [{ completed, running }, { goal }] = [view.phase, this];
-    if (goal?.until === 'effect' && hasShownEffect(this.store.state, goal.fromNs))
-      await this.#pause();
+    if (goal?.until === 'effect' && view.timeNs >= goal.checkNs) {
+      goal.checkNs = view.timeNs + EFFECT_CHECK_NS;
+      if (hasShownEffect(this.store.state, goal.fromNs)) await this.#pause();
+    }
     if (completed >= this.targetPhase) this.targetPhase = 0;
     else if (running === 0) await this.#playToTarget();
     if (goal) this.wait();
@@ -723,7 +727,8 @@ export class Session {
 
   /** @returns {Goal} */
   #toEffect() {
-    return { until: 'effect', fromNs: this.store.state.view?.timeNs ?? 0 };
+    const fromNs = this.store.state.view?.timeNs ?? 0;
+    return { until: 'effect', fromNs, checkNs: fromNs + EFFECT_CHECK_NS };
   }
 
   /**

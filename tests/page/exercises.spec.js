@@ -165,7 +165,8 @@ test('an outage leads back to its moment', { tag: '@nightly' }, async ({ page })
 });
 
 test('the cluster says who can win, and plays how an entry is lost', async ({ page }) => {
-  await open(page, '?speed=10#scenario=classroom');
+  // One frame at this speed would outlast the leader's lease.
+  await open(page, '?speed=100#scenario=classroom');
   for (const [name, told] of Object.entries({
     'Build a wall between n4 and n5': /wall|no leader/i,
     'Write 10': 'has written 10',

@@ -247,6 +247,34 @@ test('a second fault is shown to its end, too', async ({ page }) => {
   expect((await placement(page)).shard_a).toMatch(/^\S+ (L F|F L)/);
 });
 
+for (const [place, fragment, faults] of /** @type {const} */ ([
+  ['the phases', '', ['Crash n1', 'Restart n1']],
+  [
+    'the classroom',
+    '#scenario=classroom',
+    ['Build a wall between n2 and n3', 'Crash n5', 'Restart n5'],
+  ],
+])) {
+  test(`in ${place}, the same faults give the same run at any speed`, { tag: '@nightly' }, async ({
+    page,
+  }) => {
+    const digests = new Set();
+    for (const speed of [1, 10, 100]) {
+      await open(page, `?speed=${speed}${fragment}`);
+      const now = async () => Number(await page.locator('#time').getAttribute('data-ns'));
+      for (const fault of faults) {
+        await button(page, 'Play').waitFor();
+        const before = await now();
+        await button(page, fault).click();
+        await expect.poll(now).toBeGreaterThan(before);
+      }
+      await button(page, 'Play').waitFor();
+      digests.add(`${await now()} ${await digest(page)}`);
+    }
+    expect([...digests]).toHaveLength(1);
+  });
+}
+
 test('a fault right after a drag of the timeline is shown to its end, too', async ({ page }) => {
   await open(page);
   await page.evaluate(() => {

@@ -58,7 +58,7 @@ export class Player {
     this.deadlineNs = Number.POSITIVE_INFINITY;
     /** Virtual seconds per real second. */
     this.speed = 0;
-    /** The time that the run must not pass, because its sentence is still being read. */
+    /** The time that the run must not pass: its sentence is still being read, or the page may pause there. */
     this.limitNs = Number.POSITIVE_INFINITY;
     /** The headline for which the page has chosen the speed. */
     this.polledHeadline = '';
@@ -93,7 +93,8 @@ export class Player {
       this.owedNs = 0;
       this.awaited = this.#decisiveSentence() || this.awaited;
     }
-    [this.skip.untilNs, this.ahead.headline] = [0, ''];
+    // The next poll says how far this playback may go.
+    [this.limitNs, this.skip.untilNs, this.ahead.headline] = [0, 0, ''];
     this.isPlaying = true;
     this.stopsAtPhaseEnd = end === 'phaseEnd';
     this.stopsAtAnswer = end === 'answer';
