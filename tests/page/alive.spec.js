@@ -10,12 +10,8 @@ import {
   reachPhase,
   runPhases,
   test,
+  timeOf,
 } from './scope.js';
-
-/** @import { Page } from '@playwright/test' */
-
-/** @param {Page} page */
-const timeNs = async (page) => Number(await page.getByTestId('time').getAttribute('data-ns'));
 
 test.beforeEach(({ page }) => allowMotion(page));
 
@@ -76,7 +72,7 @@ test('a long wait does not crowd the phases off the timeline', async ({ page }) 
   await open(page);
   await button(page, 'Pause').click();
   await button(page, 'Play').click();
-  await expect.poll(() => timeNs(page)).toBeGreaterThan(30e9);
+  await expect.poll(() => timeOf(page)).toBeGreaterThan(30e9);
   await button(page, 'Pause').click();
   await runPhases(page, 4);
   await expect(page.locator('.mark.phase')).toHaveCount(4);

@@ -12,6 +12,7 @@ import {
   open,
   reachQuestion,
   test,
+  timeOf,
 } from './scope.js';
 
 /** @import { Page } from '@playwright/test' */
@@ -20,8 +21,6 @@ const manual = await readFile(new URL('../../docs/writing-lessons.md', import.me
 const EXAMPLE = /````markdown\n(.*?)````/s.exec(manual)?.[1] ?? '';
 
 const current = (/** @type {Page} */ page) => page.locator('#article [aria-current]');
-const timeNs = async (/** @type {Page} */ page) =>
-  Number(await page.getByTestId('time').getAttribute('data-ns'));
 
 /** @type {(page: Page, text: string) => Promise<void>} */
 const openFile = (page, text) =>
@@ -34,7 +33,7 @@ test('text stays, a click on a paragraph shows its moment, and a question folds 
 }) => {
   await open(page, '#scenario=why-majority');
   await expect(current(page)).toHaveAttribute('data-stop', 'first');
-  const [article, firstNs] = [page.locator('#article'), await timeNs(page)];
+  const [article, firstNs] = [page.locator('#article'), await timeOf(page)];
   await reachQuestion(page);
   await expect(article).toContainText('The client has written 10');
   await expect(article).not.toContainText('The other two choose');
@@ -46,7 +45,7 @@ test('text stays, a click on a paragraph shows its moment, and a question folds 
   await expect(page).toHaveURL(/why-majority-off$/);
   await article.getByRole('button', { name: /^The client has written 10/ }).click();
   await expect(page).toHaveURL(/why-majority$/);
-  await expect.poll(() => timeNs(page)).toBe(firstNs);
+  await expect.poll(() => timeOf(page)).toBe(firstNs);
   await expect(page.getByTestId('result')).toContainText('You were right.');
 });
 
@@ -119,13 +118,13 @@ test('a handout has the whole text and a picture of each stop, without scripts',
 }) => {
   await open(page, '#scenario=why-majority');
   await reachQuestion(page);
-  const beforeNs = await timeNs(page);
+  const beforeNs = await timeOf(page);
   await button(page, 'Share').click();
   const download = page.waitForEvent('download');
   await button(page, 'Save as a handout').click();
   const handout = await readFile(await (await download).path(), 'utf8');
   await expect(page.locator('#next')).toContainText('Just show me');
-  expect(await timeNs(page)).toBe(beforeNs);
+  expect(await timeOf(page)).toBe(beforeNs);
 
   const reader = await browser.newPage({ javaScriptEnabled: false });
   await reader.setContent(handout);

@@ -13,6 +13,7 @@ import {
   runPhases,
   select,
   test,
+  timeOf,
 } from './scope.js';
 
 /** @import { Page } from '@playwright/test' */
@@ -261,15 +262,14 @@ for (const [place, fragment, faults] of /** @type {const} */ ([
     const digests = new Set();
     for (const speed of [1, 10, 100]) {
       await open(page, `?speed=${speed}${fragment}`);
-      const now = async () => Number(await page.locator('#time').getAttribute('data-ns'));
       for (const fault of faults) {
         await button(page, 'Play').waitFor();
-        const before = await now();
+        const before = await timeOf(page);
         await button(page, fault).click();
-        await expect.poll(now).toBeGreaterThan(before);
+        await expect.poll(() => timeOf(page)).toBeGreaterThan(before);
       }
       await button(page, 'Play').waitFor();
-      digests.add(`${await now()} ${await digest(page)}`);
+      digests.add(`${await timeOf(page)} ${await digest(page)}`);
     }
     expect([...digests]).toHaveLength(1);
   });

@@ -10,6 +10,7 @@ import {
   select,
   showEverything,
   test,
+  timeOf,
 } from './scope.js';
 
 const SCENARIOS = [
@@ -55,13 +56,11 @@ test('the headline names who leads now, and follows the run when it plays', {
 }, async ({ page }) => {
   await open(page);
   await openTab(page, 'Script');
-  const [headline, time] = [page.locator('#headline'), page.getByTestId('time')];
+  const headline = page.locator('#headline');
   const run = async (/** @type {string} */ script, /** @type {number} */ endNs) => {
     await page.getByRole('textbox', { name: 'Script' }).fill(script);
     await button(page, 'Run it now').click();
-    await expect
-      .poll(async () => Number(await time.getAttribute('data-ns')))
-      .toBeGreaterThan(endNs);
+    await expect.poll(() => timeOf(page)).toBeGreaterThan(endNs);
     await expect(button(page, 'Play')).toBeVisible();
   };
   await run('crash n1\nwait 3 s\nrestart n1\nwait 500 ms\nphase 2', 5.8e9);
@@ -156,14 +155,12 @@ test('the headline of a scenario changes when a command moves the leader', async
 
 test('a scenario that plays on shows its last caption', { tag: '@nightly' }, async ({ page }) => {
   await open(page, '?speed=100#scenario=crash-in-split');
-  const [headline, time] = [page.locator('#headline'), page.getByTestId('time')];
+  const headline = page.locator('#headline');
   await expect(headline).toHaveText(/n1 has the same two shards\.$/);
   await expect(button(page, 'Play')).toBeVisible();
-  const endNs = Number(await time.getAttribute('data-ns'));
+  const endNs = await timeOf(page);
   await button(page, 'Play').click();
-  await expect
-    .poll(async () => Number(await time.getAttribute('data-ns')))
-    .toBeGreaterThan(endNs + 1e9);
+  await expect.poll(() => timeOf(page)).toBeGreaterThan(endNs + 1e9);
   await expect(headline).toHaveText(/n1 has the same two shards\.$/);
 });
 

@@ -15,14 +15,13 @@ import {
   select,
   showEverything,
   test,
+  timeOf,
 } from './scope.js';
 
 /** @import { Locator, Page } from '@playwright/test' */
 
 /** @param {Page} page */
 const headline = (page) => page.locator('#headline');
-/** @param {Page} page */
-const timeOf = async (page) => Number(await page.getByTestId('time').getAttribute('data-ns'));
 /** @param {Locator} element */
 const boxOf = (element) => element.evaluate((it) => it.getBoundingClientRect().toJSON());
 

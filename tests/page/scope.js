@@ -152,6 +152,14 @@ export async function digest(page) {
 }
 
 /**
+ * The virtual time that the page shows, in nanoseconds.
+ * @param {Page} page
+ */
+export async function timeOf(page) {
+  return Number(await page.getByTestId('time').getAttribute('data-ns'));
+}
+
+/**
  * Shares the run and returns the copied link.
  * @param {Page} page
  */

@@ -11,6 +11,7 @@ import {
   reachPhase,
   runPhases,
   test,
+  timeOf,
 } from './scope.js';
 
 /** @import { Page } from '@playwright/test' */
@@ -217,7 +218,7 @@ test('no click is lost, however quickly they come', { tag: '@nightly' }, async (
   await expect(headline).toHaveAttribute('data-caption', 'hot');
   // It is the first view again, and not the end of the first phase.
   await expect(page.getByText('next: split here')).toBeVisible();
-  expect(Number(await page.getByTestId('time').getAttribute('data-ns'))).toBeGreaterThan(2e9);
+  expect(await timeOf(page)).toBeGreaterThan(2e9);
 });
 
 test('the ending compares nothing that a fault has disturbed', { tag: '@nightly' }, async ({

@@ -10,6 +10,7 @@ import {
   runPhases,
   select,
   test,
+  timeOf,
 } from './scope.js';
 
 /** @import { Page } from '@playwright/test' */
@@ -17,15 +18,12 @@ import {
 /** @param {Page} page */
 const sentences = (page) => page.locator('#captions a');
 
-/** @param {Page} page */
-const timeNs = async (page) => Number(await page.getByTestId('time').getAttribute('data-ns'));
-
 test('the sentences of a phase stay, and each one leads to its moment', {
   tag: '@nightly',
 }, async ({ page }) => {
   await open(page);
   await runPhases(page, 2);
-  const [endNs, ends] = [await timeNs(page), await placement(page)];
+  const [endNs, ends] = [await timeOf(page), await placement(page)];
   await expect(sentences(page)).toHaveCount(7);
   const [first, last] = [sentences(page).first(), sentences(page).last()];
   await expect(last).toHaveAttribute('aria-current', 'step');
@@ -33,7 +31,7 @@ test('the sentences of a phase stay, and each one leads to its moment', {
   await expect(page.locator('#headline')).toHaveText(
     'The split is one entry (✂) in the log, like any write.',
   );
-  await expect.poll(() => timeNs(page)).toBeLessThan(endNs);
+  await expect.poll(() => timeOf(page)).toBeLessThan(endNs);
   // The scene is at that moment, too, and nothing of the story is lost.
   await expect(page.locator('.range')).toHaveCount(1);
   await expect(sentences(page)).toHaveCount(7);

@@ -15,6 +15,7 @@ import {
   select,
   sharedLink,
   test,
+  timeOf,
 } from './scope.js';
 
 /** @param {import('@playwright/test').Page} page */
@@ -85,12 +86,9 @@ test('the run plays on from the end of an earlier phase', async ({ page }) => {
   await runPhases(page, 2);
   await page.getByRole('button', { name: /One hot shard$/ }).click();
   await expect(page.locator('body')).toHaveAttribute('data-phase', '1');
-  const time = page.getByTestId('time');
-  const endNs = Number(await time.getAttribute('data-ns'));
+  const endNs = await timeOf(page);
   await button(page, 'Play').click();
-  await expect
-    .poll(async () => Number(await time.getAttribute('data-ns')))
-    .toBeGreaterThan(endNs + 1e9);
+  await expect.poll(() => timeOf(page)).toBeGreaterThan(endNs + 1e9);
 });
 
 test('Reset starts again with the same seed', async ({ page }) => {
@@ -216,8 +214,7 @@ test('a comparison says of each run only what happened in it', { tag: '@nightly'
     await select(page, 'node:1');
     await inject(page, 'Isolate');
     await button(page, 'Play').click();
-    const time = page.getByTestId('time');
-    await expect.poll(async () => Number(await time.getAttribute('data-ns'))).toBeGreaterThan(5e9);
+    await expect.poll(() => timeOf(page)).toBeGreaterThan(5e9);
     await button(page, 'Pause').click();
     await openTab(page, 'Compare');
     await button(page, 'Another seed').click();
@@ -300,8 +297,7 @@ test('a command in the past opens a branch, and the old branch stays', async ({ 
   await runPhases(page, 2);
   // The timeline has no room for the mark of a fault right beside those of the split.
   await button(page, 'Play').click();
-  const time = page.getByTestId('time');
-  await expect.poll(async () => Number(await time.getAttribute('data-ns'))).toBeGreaterThan(3e9);
+  await expect.poll(() => timeOf(page)).toBeGreaterThan(3e9);
   await button(page, 'Pause').click();
   await expect(button(page, 'Play')).toBeVisible();
   await select(page, 'node:1');
@@ -345,10 +341,7 @@ test('stepping back works after a minute of a run', { tag: '@nightly' }, async (
   await runPhases(page, 4);
   await button(page, 'Play').click();
   // In three waits, because a busy machine plays this barely faster than real time.
-  for (const ns of [20e9, 40e9, 60e9])
-    await expect
-      .poll(async () => Number(await page.getByTestId('time').getAttribute('data-ns')))
-      .toBeGreaterThan(ns);
+  for (const ns of [20e9, 40e9, 60e9]) await expect.poll(() => timeOf(page)).toBeGreaterThan(ns);
   await button(page, 'Pause').click();
   await expect(button(page, 'Play')).toBeVisible();
   // A pause may come between two steps, so the time can differ.
@@ -396,7 +389,7 @@ test('the run as a script does the same again, at rounded times', { tag: '@night
   await select(page, 'node:3');
   await clickAndMove(page, 'Crash');
   const time = page.getByTestId('time');
-  const crashedMs = Math.ceil(Number(await time.getAttribute('data-ns')) / 1e6);
+  const crashedMs = Math.ceil((await timeOf(page)) / 1e6);
   await openTab(page, 'Script');
   await page.locator('#script-of-run').click();
   await expect(page.locator('#script-text')).toHaveValue(
@@ -424,7 +417,7 @@ test('pressing an event goes to its moment and lists its causes', async ({ page 
   await expect.poll(() => causes.count()).toBeGreaterThan(1);
   await expect(line).toContainText('Inferred from messages and timers');
   const at = Number((await line.locator('b').first().textContent()) ?? '') * 1e9;
-  const now = Number(await page.getByTestId('time').getAttribute('data-ns'));
+  const now = await timeOf(page);
   expect(Math.abs(now - at)).toBeLessThan(1e5);
   await expect(button(page, 'Play')).toBeVisible();
 });
