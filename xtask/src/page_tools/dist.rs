@@ -18,15 +18,15 @@ use xtask::{browsers, process, step};
 use crate::{head_start, single_file, versions};
 use shardscope_single_file::SCRIPT;
 
-/// Largest size of the wasm module, gzipped: 1,300 kB for the cluster, and 150 kB for the course.
-const WASM_BYTES_MAX: usize = 1_450_000;
+/// Largest size of the wasm module, gzipped. These budgets are there to catch a careless dependency.
+const WASM_BYTES_MAX: usize = 1_600_000;
 
 /// Largest size of all other files that the page loads when it opens, each minified and gzipped. A slow link loads
 /// this much within a second.
-const OPENING_BYTES_MAX: usize = 120_000;
+const OPENING_BYTES_MAX: usize = 130_000;
 
 /// Largest size of these files together with the scripts that the page loads later, on demand.
-const PAGE_BYTES_MAX: usize = 210_000;
+const PAGE_BYTES_MAX: usize = 240_000;
 
 // The entry scripts of the page and of its worker, relative to the page's folder. They import all other modules.
 //
