@@ -410,6 +410,20 @@ impl Claims<'_> {
                 }
             }
         }
+        if let Some(at) = text.find(" does nearly all the work") {
+            let recent = self
+                .ledger
+                .answered
+                .iter()
+                .filter(|it| it.to.as_nanos() + SECOND_NS >= self.view.time_ns);
+            let led =
+                self.view.shards.iter().filter(|it| it.leader == nodes_before(&text[..at]).pop());
+            let own = led.map(|shard| {
+                recent.clone().filter(|it| (shard.first..=shard.last).contains(&it.key)).count()
+            });
+            let is_true = own.sum::<usize>() * 10 > recent.count() * 9;
+            self.expect(is_true, || format!("\"{text}\": the others work too"));
+        }
         if text.contains("Writes still succeed") || text.contains("no client has to wait") {
             let all = self.view.shards.iter().all(|s| s.availability == Availability::Writable);
             self.expect(all, || format!("\"{text}\": some keys cannot be written"));

@@ -49,6 +49,11 @@ pub(crate) struct Ledger {
     epochs: BTreeMap<ShardId, Epoch>,
     /// When a shard got another range or membership.
     pub(crate) layout_changes_ns: Vec<u64>,
+    /// When a node has won an election, or got more keys in a merge.
+    pub(crate) wins_ns: Vec<(u16, u64)>,
+    /// When phase 1 ended. It writes all keys in their order, which is not the usual load.
+    pub(crate) filled: Time,
+    pub(crate) first_split_ns: Option<u64>,
 }
 
 /// The faults of a node.
@@ -64,6 +69,7 @@ pub(crate) struct NodeFacts {
 /// A client's operation that succeeded.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Answered {
+    pub(crate) client: ClientId,
     pub(crate) from: Time,
     pub(crate) to: Time,
     pub(crate) key: u64,
@@ -237,6 +243,8 @@ impl Ledger {
             }
             EventKind::RoleChanged { node, shard, role, term, replica } => {
                 self.roles.insert((node, shard), (role, term, replica));
+                self.wins_ns
+                    .extend((role == Role::Leader).then_some((node.0, event.time.as_nanos())));
                 if role == Role::Leader && self.held_apply.contains(&(node, shard)) {
                     self.stuck_apply.insert(shard, event.time);
                 }
@@ -246,6 +254,13 @@ impl Ledger {
             | EventKind::ReplicaDestroyed { node, shard, replica, .. } => {
                 self.roles.retain(|at, (.., id)| (*at, *id) != ((node, shard), replica));
             }
+            EventKind::SplitProposed { .. } => {
+                _ = self.first_split_ns.get_or_insert(event.time.as_nanos())
+            }
+            EventKind::MergeApplied { node, .. } => {
+                self.wins_ns.push((node.0, event.time.as_nanos()))
+            }
+            EventKind::PhaseCompleted { phase: 1 } => self.filled = event.time,
             EventKind::ApplyHeld { shard, .. } => _ = self.stuck_apply.insert(shard, event.time),
             EventKind::Invoked { client, key, ref operation, .. } => {
                 let is_write = matches!(operation, Operation::Write(_));
@@ -255,7 +270,7 @@ impl Ledger {
                 let Some((from, key, is_write)) = self.pending.remove(&client) else { return };
                 if outcome == OperationOutcome::Ok {
                     let (to, is_disturbed) = (event.time, self.disturbed >= from);
-                    self.answered.push(Answered { from, to, key, is_write, is_disturbed });
+                    self.answered.push(Answered { client, from, to, key, is_write, is_disturbed });
                 }
             }
             _ => {}

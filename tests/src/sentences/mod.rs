@@ -9,7 +9,8 @@
 //! check reads the engine's data for these, not the page.
 //!
 //! `steps` checks the narrator's sentences, including those of all built-in scenarios. For as long as one is the
-//! headline, `band` checks the quorum that is drawn with it, and `figures` the throughput and latency that it compares.
+//! headline, `band` checks the quorum that is drawn with it, `figures` the throughput and latency that it compares, and
+//! `ending` the conclusion of the four phases.
 //!
 //! It does not check:
 //!
@@ -31,6 +32,7 @@
 
 mod band;
 mod claims;
+mod ending;
 mod figures;
 mod filmed;
 mod ledger;
@@ -99,6 +101,7 @@ fn check_changed_views(recording: &Recording, looks: u64, change: fn(&mut View))
         outages.check_list(&run.interruptions());
         outages.check_faults(&view, &run.interruptions());
         outages.check_view(&view);
+        outages.check_takeover(&view, &run.interruptions(), ledger);
         outages.check_run(run);
     });
     check.failures.extend(replayed.err().map(|reason| format!("the replay failed: {reason}")));

@@ -7,6 +7,7 @@ use shardscope_sim::view::{Availability, Interruption, Statement, View};
 use shardscope_sim::{OperationOutcome, ReplayFindings, ReplayOutcome, Report, Simulation};
 
 use super::SentenceCheck;
+use super::ledger::Ledger;
 use super::oracle::{Gap, Oracle, SHORTEST_NS};
 
 const SECOND_NS: u64 = 1_000_000_000;
@@ -121,6 +122,31 @@ impl<'a> Outages<'a> {
             let mut acknowledged = self.oracle.writes(0, u64::MAX).filter_map(|(_, ns)| ns);
             let is_recent = acknowledged.any(|ns| ns + SECOND_NS >= self.now_ns);
             self.expect(is_recent || headline.statement.is_none(), || say.clone());
+        }
+    }
+
+    /// A node that "took over" has got its keys during the outage that the sentence has just named.
+    pub(crate) fn check_takeover(&mut self, view: &View, all: &[Interruption], ledger: &Ledger) {
+        let Some(headline) = view.captions.last().filter(|it| it.text.contains("took over")) else {
+            return;
+        };
+        let Some(Statement::WasNotWritable { times, longest_ns, leaders, .. }) =
+            &headline.statement
+        else {
+            return;
+        };
+        // With one outage for each range, the sentence is about all of them.
+        let named = || all.iter().filter(|it| *times == 1 || it.lasted_ns(0) == *longest_ns);
+        for node in leaders {
+            let mut wins_ns = ledger.wins_ns.iter().filter(|it| it.0 == *node).map(|it| it.1);
+            let ends_it = |ns| {
+                named().any(|it| {
+                    it.from_ns <= ns && it.to_ns.is_some_and(|end| ns <= end + SHORTEST_NS)
+                })
+            };
+            self.expect(wins_ns.any(ends_it), || {
+                format!("{}: n{node} did not end it", headline.text)
+            });
         }
     }
 

@@ -20,7 +20,7 @@ use shardscope_sim::{
 };
 
 use super::ledger::Ledger;
-use super::{SentenceCheck, band, figures};
+use super::{SentenceCheck, band, ending, figures};
 
 /// The page has room for three lines, so that the button below never moves.
 const SENTENCE_MAX: usize = 75;
@@ -50,6 +50,8 @@ pub struct StepChecker {
     pub bands: u64,
     /// How many comparisons of figures were checked.
     pub comparisons: u64,
+    /// How often the conclusion of the four phases was checked.
+    pub endings: u64,
     ids: BTreeSet<String>,
     ledger: Ledger,
     events: Vec<Event>,
@@ -136,13 +138,18 @@ impl StepChecker {
             && headline.holds_ns > headline.caption.shown_ns
             && headline.holds_ns <= Some(run.time().as_nanos())
             && run.scene_details().performance_before.is_some();
+        let is_ending =
+            headline.topic == "won-back" && headline.holds_ns <= Some(run.time().as_nanos());
         let faults = [
+            is_ending.then(|| ending::fault(&text, run, ledger)).flatten(),
+            is_ending.then(|| figures::fault_of_gain(run, ledger)).flatten(),
             is_outdated.then(|| format!("the leaders are {leaders:?}")),
             band::fault(commentary, ledger),
             has_figures.then(|| figures::fault(run, ledger)).flatten(),
         ];
         self.bands += u64::from(headline.focus.iter().any(|it| !it.quorums.is_empty()));
         self.comparisons += u64::from(has_figures);
+        self.endings += u64::from(is_ending);
         let faults = faults.into_iter().flatten();
         self.check.failures.extend(faults.map(|why| format!("{}: {text} But {why}", run.time())));
     }
@@ -215,28 +222,6 @@ impl Claim<'_> {
         live.find(|r| (r.shard, r.node) == (shard, node))
     }
 
-    /// The share of the last second's requests whose keys a node leads now; 0 if there were hardly any.
-    fn percent_led_by(&self, node: u16) -> u32 {
-        // Phase 1 writes all keys in their order, which says nothing about the load.
-        let events = self.checker.events.iter().rev();
-        let recent = events
-            .take_while(|it| it.time.as_nanos() + 1_000_000_000 >= self.view.time_ns)
-            .take_while(|it| it.kind != EventKind::PhaseCompleted { phase: 1 });
-        let is_led = |key: u64| {
-            self.view
-                .shards
-                .iter()
-                .any(|it| it.leader == Some(node) && (it.first..=it.last).contains(&key))
-        };
-        let (all, led) = recent.fold((0, 0), |(all, led), event| match event.kind {
-            EventKind::Completed { key, answer: Some(_), .. } => {
-                (all + 1, led + u32::from(is_led(key.0)))
-            }
-            _ => (all, led),
-        });
-        if all < 20 { 0 } else { led * 100 / all }
-    }
-
     fn of_cluster(&self, shard: Option<&ShardView>) -> Option<bool> {
         let Self { view, nodes, numbers, checker: StepChecker { ledger, .. }, .. } = self;
         let leaders: BTreeSet<u16> = view.shards.iter().filter_map(|it| it.leader).collect();
@@ -268,11 +253,7 @@ impl Claim<'_> {
                 keys.windows(2).filter(|it| it[1].1 < it[0].1).count() <= 1
             }
             "won-back" if self.text.contains("most of the requests") => {
-                let (busiest, all) = nodes.split_last()?;
-                leaders.iter().eq(all) && self.percent_led_by(*busiest) > 66
-            }
-            "won-back" if leaders.len() > 1 => {
-                leaders.iter().eq(nodes) && nodes.iter().all(|node| self.percent_led_by(*node) < 75)
+                leaders.iter().eq(nodes.split_last()?.1)
             }
             "own-split" | "own-learners" => self.happens("phase_completed"),
             "hot" | "won-back" => leaders.iter().eq(nodes),
@@ -629,7 +610,7 @@ fn words(text: &str) -> impl Iterator<Item = &str> {
     text.split([' ', ',', '.', ':'])
 }
 
-fn nodes_in(text: &str) -> impl Iterator<Item = u16> {
+pub(super) fn nodes_in(text: &str) -> impl Iterator<Item = u16> {
     words(text).filter_map(|word| word.strip_prefix('n')?.parse().ok())
 }
 
