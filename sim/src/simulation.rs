@@ -389,7 +389,7 @@ impl Simulation {
     #[must_use]
     #[doc(hidden)]
     pub fn recent_keys(&self) -> Vec<Key> {
-        self.observer.history.load.keys(Time::ZERO, self.time()).collect()
+        self.observer.history.load.keys(self.time()).collect()
     }
 
     pub(crate) fn narrator(&self) -> &Narrator {

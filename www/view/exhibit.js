@@ -145,12 +145,11 @@ function drawImpact({ interruptions }, { clients, timeNs }, { name, first, last,
  * @param {State} state
  * @param {View} view
  */
-function drawGain({ phaseEndNs }, { phase, incidents, timeNs }) {
-  const [before, now] = [phase.costs.at(0), phase.costs.at(-1)];
-  const [, firstNs = 0, , thirdNs = 0, lastNs = 0] = phaseEndNs;
+function drawGain({ phaseEndNs }, { phase, timeNs }) {
+  const [before, now] = [phase.costs.at(0), phase.costs.at(3)];
+  const lastNs = phaseEndNs[4] ?? 0;
   if (!before || !now) return nothing;
-  // The engine stops measuring a phase at its first fault.
-  if (incidents.some(({ atNs, endedNs }) => atNs < firstNs || (endedNs ?? timeNs) >= thirdNs))
+  if (!phase.isComparable)
     return html`<span>A fault disturbed this run, so its phases cannot be compared.</span>`;
   if (timeNs + 1 < lastNs + FIGURES_NS) return MEASURING;
   const figures = [before, now].map((it) => ({ ...it, requestsPerSecond: it.operationsPerSecond }));

@@ -284,18 +284,26 @@ impl Client {
         }
     }
 
-    /// Draws the next background task and the pause after it.
+    /// The keys of the next `count` tasks of the background load; none without that load.
+    #[doc(hidden)]
+    pub fn upcoming_keys(&self, count: u64) -> Vec<Key> {
+        let state = self.0.state.borrow();
+        let tasks = (1..=count).filter(|_| state.generates_load);
+        tasks.map(|it| self.background_task(state.background_tasks + it, &state).0.key).collect()
+    }
+
     fn next_background_task(&self, state: &mut State) -> (ClientTask, Option<Duration>) {
         state.background_tasks += 1;
-        let mut rng = self.0.runtime.rng("own task", &[self.0.id.0, state.background_tasks]);
+        self.background_task(state.background_tasks, state)
+    }
+
+    /// Draws the background task with this number, and the pause after it.
+    fn background_task(&self, number: u64, state: &State) -> (ClientTask, Option<Duration>) {
+        let mut rng = self.0.runtime.rng("own task", &[self.0.id.0, number]);
         let LoadOptions { think_ns, key_space, .. } = self.0.load;
         let pause = Some(Duration::from_nanos(think_ns / 2 + rng.below(think_ns + 1)));
-        if let Some(key) = state.key_pattern.key(
-            key_space,
-            self.0.id,
-            state.background_tasks,
-            self.0.runtime.now(),
-        ) {
+        if let Some(key) = state.key_pattern.key(key_space, self.0.id, number, self.0.runtime.now())
+        {
             return (self.0.load.draw_for(key, &mut rng), pause);
         }
         loop {

@@ -44,8 +44,6 @@ pub struct ClusterHistory {
     /// For each shard that a split created: its parent, and the log index of the split.
     pub(super) origins: LiteMap<ShardId, (ShardId, u64)>,
     pub(crate) first_write: FirstWrite,
-    /// When phase 1 ended. Before that, clients write all keys in their order, which is not their usual load.
-    pub(crate) filled: Time,
     /// When `forget_gaps` was last called.
     gaps_since: Time,
 }
@@ -68,7 +66,6 @@ impl ClusterHistory {
             script_ended: None,
             origins: LiteMap::new(),
             first_write: FirstWrite::BeforeSplit,
-            filled: Time::ZERO,
             gaps_since: Time::ZERO,
         }
     }
@@ -102,12 +99,7 @@ impl ClusterHistory {
                 self.note_descriptor(descriptor, event.time);
             }
             EventKind::PhaseStarted { .. } => self.is_in_phase = true,
-            EventKind::PhaseCompleted { phase } => {
-                self.is_in_phase = false;
-                if phase == 1 {
-                    self.filled = event.time;
-                }
-            }
+            EventKind::PhaseCompleted { .. } => self.is_in_phase = false,
             EventKind::RoleChanged { role: Role::Leader, .. } => self.moved = Some(event.time),
             _ => {}
         }
@@ -149,7 +141,7 @@ impl ClusterHistory {
     }
 
     /// All shards, by range. The nodes that are up may lack some shards, or have only old descriptors of them.
-    pub(super) fn all_shards(&self, found: Vec<Descriptor>) -> Vec<Descriptor> {
+    pub(crate) fn all_shards(&self, found: Vec<Descriptor>) -> Vec<Descriptor> {
         status::shards(found.into_iter().chain(self.descriptors.values().cloned()))
     }
 

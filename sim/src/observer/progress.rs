@@ -14,6 +14,7 @@ pub struct PhaseProgress {
     /// The running phase, and the meters at its start.
     pub running: Option<(u8, Meters)>,
     costs: Vec<PhaseCostView>,
+    ends_ns: Vec<u64>,
 }
 
 /// A time, and the messages and bytes that were sent by then.
@@ -29,6 +30,7 @@ impl PhaseProgress {
         rest: PhaseCostView,
     ) {
         (self.completed, self.running) = (self.completed + 1, None);
+        self.ends_ns.push(end.0.as_nanos());
         self.costs.push(PhaseCostView {
             phase: self.completed,
             duration_ns: nanos(end.0.since(start.0)),
@@ -55,6 +57,14 @@ impl PhaseProgress {
             next,
             waiting_for,
             costs: self.costs.iter().map(|cost| history.cost(cost.clone(), now)).collect(),
+            is_comparable: self.is_comparable(history, now),
         }
+    }
+
+    /// The figures of a phase are taken at its first fault, if it has one.
+    fn is_comparable(&self, history: &ClusterHistory, now: Time) -> bool {
+        let [first_ns, _, third_ns, _] = self.ends_ns[..] else { return false };
+        let faults = history.outages.incidents(now);
+        faults.iter().all(|it| it.at_ns >= first_ns && it.ended_ns.is_some_and(|ns| ns < third_ns))
     }
 }

@@ -63,9 +63,9 @@ impl RecentLoad {
         Performance { requests_per_second, latency_ns: latency.median_ns }
     }
 
-    /// The key of each operation that has ended after `since`.
-    pub(crate) fn keys(&self, since: Time, now: Time) -> impl Iterator<Item = Key> {
-        self.recent(now).filter(move |it| it.at > since).map(|operation| operation.key)
+    /// The key of each operation.
+    pub(crate) fn keys(&self, now: Time) -> impl Iterator<Item = Key> {
+        self.recent(now).map(|operation| operation.key)
     }
 
     /// Latency of operations on these keys.

@@ -237,14 +237,17 @@ impl Present<'_> {
             };
             one.explanation.filter(is_near).unwrap_or_default()
         };
-        let explanations = || recent.iter().map(end_of);
+        let longest_ns = recent.iter().map(|one| one.lasted_ns(0)).max()?;
+        // If a range has had several outages, the sentence goes on about the longest one.
+        let named = recent.iter().filter(|one| times == 1 || one.lasted_ns(0) == longest_ns);
+        let explanations = || named.clone().map(end_of);
         // A node may have lost its leadership since.
         let mut leaders = leaders(self.view);
         leaders.retain(|node| explanations().any(|state| state.leader_after == Some(*node)));
         let statement = Statement::WasNotWritable {
             keys: joined(recent.iter().map(|one| (one.first, one.last)).collect()),
             times: u32::try_from(times).unwrap_or(u32::MAX),
-            longest_ns: recent.iter().map(|one| one.lasted_ns(0)).max()?,
+            longest_ns,
             leaders,
             is_new_leader: explanations().all(|state| state.leader_before != state.leader_after),
             deposed_by: last.onset().and_then(|state| state.deposed_by),

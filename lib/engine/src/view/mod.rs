@@ -128,6 +128,9 @@ pub struct PhaseView {
     pub waiting_for: String,
     /// The cost of each complete phase.
     pub costs: Vec<PhaseCostView>,
+    /// Whether all phases are complete, and no fault has disturbed the throughput of the first or the last one.
+    #[serde(default)]
+    pub is_comparable: bool,
 }
 
 /// What the next phase does.

@@ -34,7 +34,7 @@ pub enum Statement {
         times: u32,
         /// The duration of the longest outage.
         longest_ns: u64,
-        /// The current leaders of these keys, if they ended the outage.
+        /// The current leaders of these keys, if they ended the outage; of several outages, the longest.
         leaders: Vec<u16>,
         /// Whether another node led before.
         is_new_leader: bool,
