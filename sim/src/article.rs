@@ -123,6 +123,8 @@ pub struct ArticleQuestion {
     pub decided_ns: u64,
     /// The words of each answer, whether it is right, and why.
     pub answers: Vec<(String, bool, String)>,
+    /// The position of each answer that the run cannot decide, and why. None of them is right.
+    pub undecided: Vec<(usize, String)>,
 }
 
 impl Article {

@@ -4,7 +4,7 @@
 
 use serde::Deserialize;
 
-use crate::article::Article;
+use crate::article::{Article, ArticleQuestion};
 use crate::exercise::Verdict;
 use crate::scenario::Scenario;
 use crate::simulation::{Futures, Simulation};
@@ -112,7 +112,7 @@ impl Homework {
         (row, marks.into_iter().map(|it| it.1).collect())
     }
 
-    /// Whether each task is solved, `None` if it was left out, and why. Then what the teacher should know.
+    /// Whether each task is solved, `None` if it was left out or is undecided, and why. Then what the teacher should know.
     fn mark_tasks(
         &self,
         article: Article,
@@ -123,20 +123,25 @@ impl Homework {
         for (section, played) in self.0.lesson.sections.iter().zip(article.sections) {
             let given = work.get(marks.len()).map_or("", String::as_str);
             let (is_solved, text) = if section.has_goal {
-                self.mark_attempt(section.run, seed, given)
+                let (is_solved, text) = self.mark_attempt(section.run, seed, given);
+                (Some(is_solved), text)
             } else if let Some(question) = &section.question {
-                let answers = played.question.map(|it| it.answers).unwrap_or_default();
-                if !answers.iter().any(|it| it.1) {
+                let (task, asked) = (marks.len() + 1, played.question.as_ref());
+                let missed = (None, "The run does not reach the stop of this question.".into());
+                let mark =
+                    asked.map_or(missed, |it| mark_choice(it, question.takes_several, given));
+                if mark.0.is_none() && !given.is_empty() {
                     notes.push(format!(
-                        "Task {} has no right answer in this variant.",
-                        marks.len() + 1
+                        "Task {task} has no mark, because the run cannot decide it."
                     ));
+                } else if asked.is_none_or(|it| !it.answers.iter().any(|it| it.1)) {
+                    notes.push(format!("Task {task} has no right answer in this variant."));
                 }
-                mark_choice(&answers, question.takes_several, given)
+                mark
             } else {
                 continue;
             };
-            marks.push((Some(is_solved).filter(|_| !given.is_empty()), text));
+            marks.push((is_solved.filter(|_| !given.is_empty()), text));
         }
         (marks, notes)
     }
@@ -181,12 +186,14 @@ impl Homework {
     }
 }
 
-/// `given` has the number of each chosen answer.
+/// `given` has the number of each chosen answer. There is no mark if it would depend on an undecided answer.
 fn mark_choice(
-    answers: &[(String, bool, String)],
+    question: &ArticleQuestion,
     takes_several: bool,
     given: &str,
-) -> (bool, String) {
+) -> (Option<bool>, String) {
+    let ArticleQuestion { answers, undecided, .. } = question;
+    let is_undecided = |at: usize| undecided.iter().any(|it| it.0 == at);
     let is_chosen = |at: usize| given.contains(char::from(b'1' + at as u8));
     let quote = |is_it: &dyn Fn(usize) -> bool| {
         let all =
@@ -195,19 +202,25 @@ fn mark_choice(
             .filter(|it| !it.is_empty())
             .unwrap_or("nothing".into())
     };
-    let is_right = match takes_several {
-        true => (0..answers.len()).all(|at| is_chosen(at) == answers[at].1),
-        false => given.len() == 1 && (0..answers.len()).any(|at| is_chosen(at) && answers[at].1),
+    let counted = || (0..answers.len()).filter(|at| takes_several || is_chosen(*at));
+    let is_wrong = counted().any(|at| !is_undecided(at) && is_chosen(at) != answers[at].1)
+        || !takes_several && (given.len(), counted().count()) != (1, 1);
+    let mut reasons: Vec<&str> = Vec::new();
+    for reason in answers.iter().map(|it| &*it.2).chain(undecided.iter().map(|it| &*it.1)) {
+        reasons.extend(Some(reason).filter(|it| !reasons.contains(it)));
+    }
+    let open = if undecided.is_empty() {
+        String::new()
+    } else {
+        format!(" Undecided: {}.", quote(&is_undecided))
     };
-    let mut reasons: Vec<&str> = answers.iter().map(|it| it.2.as_str()).collect();
-    reasons.dedup();
     let text = format!(
-        "Chosen: {}. Right: {}. {}",
+        "Chosen: {}. Right: {}.{open} {}",
         quote(&is_chosen),
         quote(&|at| answers[at].1),
         reasons.join(" ")
     );
-    (is_right, text.trim_end().into())
+    ((is_wrong || !counted().any(is_undecided)).then_some(!is_wrong), text.trim_end().into())
 }
 
 /// A spreadsheet takes text for a formula, a date or a shorter number, unless an apostrophe precedes it.

@@ -56,6 +56,7 @@
 // lesson         reads the file of a lesson or a scenario
 // observer       load, availability and the page's view
 // stage          what the page shows of a step's subject
+// run_history    what has happened, as far as claims ask about it
 // checker        one property a file
 // phase          what the four phases do
 // cluster        nodes, clients, placement and network; carries out commands
@@ -79,6 +80,7 @@ mod phase;
 #[cfg(not(target_arch = "wasm32"))]
 #[doc(hidden)]
 pub mod replay_study;
+mod run_history;
 mod scenario;
 mod simulation;
 mod stage;
@@ -142,7 +144,7 @@ pub use self::{
     engine::{ReplayPlan, Session},
     exercise::{Check, Verdict, WithRule},
     homework::{Homework, Marks},
-    lesson::{Lesson, Prose},
+    lesson::{Lesson, Prose, Truth},
     narrator::{CaptionTimes, Commentary, LessonView, Reading},
     observer::{
         CheckerSummary, ClientSnapshot, ClusterHistory, ClusterSnapshot, Narration, PendingRequest,
@@ -158,12 +160,12 @@ pub use self::{
     },
     report::{Prevention, ReplayFindings, Report, ReportSection, ReportView},
     run::{BRANCHES_MAX, Branch, BranchTree, RecordedCommand, StartedScript},
+    run_history::StoredLog,
     scenario::{CourseUnit, HotKeys, Load},
     script::{
         CommandReference, EventMatcher, MessageMatcher, NodeBinding, RoleSelector, ScriptStep,
     },
     session::{Bookmark, BranchView, Position, ReaderState, SeekPlan, Timeline},
     simulation::{Futures, NodeUsage, Outcome, Usage},
-    stage::StoredLog,
     version::SOURCE_DIGEST,
 };

@@ -3,6 +3,7 @@
 //! Every recording stores them. `Simulation::new` validates them once; all other code gets valid
 //! values.
 
+mod elections;
 mod given;
 mod reachable;
 mod sites;
@@ -15,6 +16,7 @@ use crate::error::Error;
 use crate::view::OUTAGE_MIN_NS;
 pub use given::Given;
 pub(crate) use given::{GivenEntry, StartingState};
+pub(crate) use reachable::Reachability;
 use shardscope_core::client::{KeyPattern, LoadOptions};
 use shardscope_core::id::{ClientId, NodeId};
 use shardscope_core::key::{Key, KeyRange};

@@ -25,6 +25,7 @@ use crate::moment::{Moment, RunOutcome};
 use crate::narrator::{Commentary, Context, Narrator, Outline, Reading};
 use crate::observer::{Narration, Observer, SceneDetails, Violation, shard_without_quorum};
 use crate::options::Options;
+use crate::run_history::RunHistory;
 use crate::scenario::{Phases, Scenario, lesson_about};
 use crate::view::{
     AvailabilityChange, CauseView, Interruption, MessageDiagram, Outage, OutcomeView, View,
@@ -53,6 +54,7 @@ const SILENT_TIMERS_MAX: u64 = 100_000;
 pub struct Simulation {
     cluster: Cluster,
     observer: Observer,
+    history: RunHistory,
     phases: Phases,
     narrator: Narrator,
     log: RunLog,
@@ -146,7 +148,9 @@ impl Simulation {
         let scenario = phases.scenario.as_ref();
         let outline = scenario.map(|it| Outline::new(Rc::clone(&it.lesson), it.run));
         let narrator = Narrator::new(outline, Scenario::is_detailed(scenario, options));
-        let mut simulation = Self { cluster, observer, phases, narrator, log, listener: None };
+        let history = RunHistory::new(&cluster);
+        let mut simulation =
+            Self { cluster, observer, history, phases, narrator, log, listener: None };
         simulation.observe();
         Ok(simulation)
     }
@@ -157,7 +161,7 @@ impl Simulation {
     /// [`CommandError`] says why the command is refused. Nothing has changed then, and the command
     /// is not recorded.
     pub fn submit(&mut self, command: Command) -> Result<(), CommandError> {
-        let Self { cluster, phases, observer, narrator, log, listener } = self;
+        let Self { cluster, phases, observer, history, narrator, log, listener } = self;
         log.submit(command, |command| {
             narrator.expect_command(command, cluster);
             match command {
@@ -170,7 +174,8 @@ impl Simulation {
                 observer.history.note_caption();
             }
             phases.note_command(command, cluster, observer);
-            narrator.note_command(command, cluster, &observer.history);
+            history.note_command(command, cluster);
+            narrator.note_command(command, cluster, &observer.history, history);
             Ok(())
         })?;
         self.observe();
@@ -271,6 +276,7 @@ impl Simulation {
         observe(
             &self.cluster,
             &mut self.observer,
+            &mut self.history,
             &mut self.phases,
             &mut self.narrator,
             self.listener.as_ref(),
@@ -577,16 +583,19 @@ impl Simulation {
 fn observe(
     cluster: &Cluster,
     observer: &mut Observer,
+    history: &mut RunHistory,
     phases: &mut Phases,
     narrator: &mut Narrator,
     listener: Option<&Listener>,
 ) {
     let mut read_events = |observer: &mut Observer| {
         observer.observe(cluster, |event| {
-            narrator.note(event, cluster);
+            let meaning = history.note(event, cluster);
+            narrator.note(event, &meaning, cluster, history);
             listener.inspect(|it| it(Happening::Event(event)));
         });
-        narrator.update(cluster, &observer.history);
+        history.update(cluster);
+        narrator.update(cluster, &observer.history, history);
     };
     cluster.runtime.enter(Owner::WORLD, || {
         read_events(observer);

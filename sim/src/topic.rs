@@ -10,6 +10,7 @@ macro_rules! topics {
         }
 
         impl Topic {
+            pub(crate) const ALL: &[Self] = &[$(Self::$topic),+];
             pub(crate) const NAMES: &[&str] = &[$($name),+];
 
             pub(crate) fn name(self) -> &'static str {

@@ -6,7 +6,7 @@ use shardscope_engine::cluster::SimulatedCluster as _;
 use shardscope_runtime::runtime::{Runtime, WakeOrder};
 use shardscope_sim::{
     Article, Budget, Command, CourseUnit, Futures, NodeId, Options, Recording, Run, Scenario,
-    Script, ShardId, Simulation, Verdict,
+    Script, ShardId, Simulation, Truth, Verdict,
 };
 
 use crate::lessons::{Harm, harm_in};
@@ -45,7 +45,7 @@ fn each_solution_harms_the_client_and_fails_with_the_rule_on() {
         let with_rule = solved.with_rule().expect("it is the reader's turn");
         let recording = Recording::from_text(&with_rule.recording).expect("valid");
         let replay = Run::replay(&recording).expect("it replays");
-        assert_eq!(verdict(replay.simulation()).checks[0].holds, Some(false), "{name}");
+        assert_eq!(verdict(replay.simulation()).checks[0].truth, Some(Truth::False), "{name}");
         assert!(!is_harmed(&recording), "{name}");
         assert_eq!(replay.simulation().violations(), [], "{name}");
         assert!(with_rule.text.starts_with("Raft stops you at move"), "{name}: {}", with_rule.text);
@@ -58,8 +58,63 @@ fn the_replay_with_the_rule_names_the_move_that_raft_stops() {
     assert_eq!(
         solved.expect("it has a solution").with_rule().expect("it is the reader's turn").text,
         "Raft stops you at move 2, “Write 20 to key 3”.\nWithout the rule: The client's write of 20 is done.\n\
-         With it: The client's write of 20 has no answer.\nAfter all moves: The client has read 20 from key 3."
+         With it: The client's write of 20 has no answer yet.\nAfter all moves: The client has read 20 from key 3."
     );
+}
+
+/// The page pauses at an answer, so the next move comes before the slower run with the rule has that answer.
+#[test]
+fn harmless_moves_before_the_solution_are_not_what_raft_stops() {
+    let solution = "separate groups=n1/n2,n3\nafter 700 ms write 3 30\nafter 700 ms elect shard_a n2\nafter 100 ms read 3\nwait 2 s";
+    for (harmless, number) in [
+        ("write 3 20\nwhen completed mark", 3),
+        ("read 3\nwhen completed write 3 20\nwhen completed read 3\nwhen completed mark", 5),
+        // With the rule, this write only waits until the wall is gone.
+        ("separate groups=n1/n2,n3\nafter 100 ms write 3 20\nafter 100 ms heal\nwait 2 s", 5),
+    ] {
+        let mut run =
+            Simulation::at_turn(&Scenario::named("lose-a-write").expect("it exists").options(7))
+                .expect("valid");
+        Script::parse(&format!("{harmless}\n{solution}"))
+            .expect("valid")
+            .run(&mut run, Duration::from_secs(5))
+            .expect(harmless);
+        assert_eq!(verdict(&run).failure(), None, "{harmless}");
+        let text = run.with_rule().expect("it is the reader's turn").text;
+        assert!(
+            text.starts_with(&format!("Raft stops you at move {number}, “Write 30 to key 3”.")),
+            "{harmless}: {text}"
+        );
+    }
+}
+
+#[test]
+fn a_lost_attempt_is_named_and_no_step_of_a_solution_is() {
+    for (name, moves, told) in [
+        (
+            "forgetful-voter",
+            "write 3 20\nafter 700 ms crash n2\nafter 700 ms heal\nwait 700 ms",
+            "n1 no longer believes",
+        ),
+        ("figure-8", "heal\nwait 700 ms", "Entry 2 is safe now"),
+    ] {
+        let puzzle = Scenario::named(name).expect(name);
+        let mut run = Simulation::at_turn(&puzzle.options(7)).expect("valid");
+        Script::parse(moves).expect(moves).run(&mut run, Duration::ZERO).expect(moves);
+        assert!(verdict(&run).dead_end.starts_with(told), "{name}: {:?}", verdict(&run));
+
+        let solution = puzzle
+            .shared_text()
+            .split("```")
+            .find_map(|it| it.strip_prefix("solution"))
+            .expect(name);
+        let mut run = Simulation::at_turn(&puzzle.options(7)).expect("valid");
+        for line in solution.lines() {
+            Script::parse(line).expect(line).run(&mut run, Duration::ZERO).expect(line);
+            assert_eq!(verdict(&run).dead_end, "", "{name}: {line}");
+        }
+        assert!(verdict(&run).is_solved, "{name}");
+    }
 }
 
 #[test]
@@ -117,7 +172,12 @@ fn play_at_random(options: &Options) -> Simulation {
 fn no_random_moves_solve_a_puzzle_with_the_rule_on() {
     for (puzzle, seed) in puzzles().flat_map(|it| (1..=30).map(move |seed| (it.clone(), seed))) {
         let run = play_at_random(&Options { plant: None, ..puzzle.options(seed) });
-        assert_eq!(verdict(&run).checks[0].holds, Some(false), "{}, seed {seed}", puzzle.name());
+        assert_eq!(
+            verdict(&run).checks[0].truth,
+            Some(Truth::False),
+            "{}, seed {seed}",
+            puzzle.name()
+        );
     }
 }
 

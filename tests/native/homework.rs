@@ -107,6 +107,39 @@ fn a_broken_submission_gets_a_row_with_its_reason() {
 }
 
 #[test]
+fn an_undecided_answer_earns_no_point() {
+    let file = |stop: &str| {
+        format!(
+            "# Open\n\n```setup\nhomework\n```\n\n## A read.\n\n```run\nafter 100 ms read 3\n{stop}\n```\n\n\
+             ```ask\nWhat holds?\nseveral\n- a\n  if leader n1\n- b\n  if not reads 10\n- c\n  if no leader\n```\n"
+        )
+    };
+    let mark = |file: &str, work: &str| {
+        let article = Article::of(&Scenario::parse(file).expect("valid"), Homework::seed_of("s1"))
+            .expect("an article");
+        let json = json!({ "homework": 1, "title": "Open", "file": article.homework, "variant": article.variant, "name": "s1", "work": [work] });
+        Homework::parse(file).expect("valid").mark("-", &json.to_string()).0
+    };
+    assert_eq!(mark(&file("wait 100 ms"), "12")[1..4], ["1", "1", ""]);
+    assert_eq!(mark(&file(""), "13")[1..4], ["0", "0", ""]);
+    for (stop, work) in [("", "1"), ("", "12"), ("show snapshot_installed", "1")] {
+        let row = mark(&file(stop), work);
+        assert!(
+            row[1..3] == ["0", ""] && row[3].contains("cannot decide"),
+            "{stop} {work}: {row:?}"
+        );
+    }
+}
+
+/// The digest is that of the release `5e75e957`. A submission is marked only if its variant is the same.
+#[test]
+fn variants_keep_their_logs() {
+    let scenario = Scenario::parse(example()).expect("valid");
+    let all: Vec<_> = (0..300).map(|seed| logs(&scenario.options(seed))).collect();
+    assert_eq!(shardscope_runtime::trace::digest_of(&all), 9_015_908_325_940_270_207);
+}
+
+#[test]
 fn names_stay_text_in_a_spreadsheet() {
     let homework = Homework::parse(example()).expect("valid");
     let names = ["=1+1", "007", "1024", "a,\"b\"", "1/2", "S1", "s1"];

@@ -20,8 +20,7 @@ fn test_with(options: &Options, commands: &str) -> Option<(String, Simulation)> 
     let mut run = Simulation::at_turn(options).expect("valid");
     follow(&mut run, &commands.replace("; ", "\nwait 300 ms\n"));
     let verdict = Verdict::of_goals(&mut Futures::by_replays(&run)).expect("it has a goal");
-    let (failure, unmet) =
-        (verdict.failure()?, verdict.checks.iter().find(|it| it.holds == Some(false)));
+    let (failure, unmet) = (verdict.failure()?, verdict.checks.iter().find(|it| !it.holds()));
     match unmet.map(|it| (it.past_ns, &it.script)) {
         Some((Some(ns), _)) => {
             let mut commands = run.recording().commands;

@@ -20,80 +20,91 @@ async function stepUntilAnswered(page) {
 /**
  * Presses controls with the keyboard, and waits for the result of each.
  * @param {Page} page
- * @param {string[]} moves the name of each control, after what must be selected for it
+ * @param {string[]} moves in the words of a listed solution
  */
 async function play(page, moves) {
   for (const move of moves) {
-    if (move === ANSWER) {
-      await stepUntilAnswered(page);
-      continue;
-    }
-    const [name = '', pick] = move.split(' of ');
+    const [name, node] = controlOf(move);
     const before = await verdictOf(page).textContent();
-    const picked = page.locator(`[data-pick="${pick}"]`);
-    if (pick && (await picked.getAttribute('aria-pressed')) !== 'true') await picked.press('Enter');
-    await button(page, name).or(page.getByRole('switch', { name })).press('Enter');
+    const picked = page.locator(`[data-pick="node:${node}"]`);
+    if (node && (await picked.getAttribute('aria-pressed')) !== 'true') await picked.press('Enter');
+    const exact = { name, exact: true };
+    await page.getByRole('button', exact).or(page.getByRole('switch', exact)).press('Enter');
     await expect(verdictOf(page)).not.toHaveText(before ?? '');
     await button(page, 'Play').waitFor();
+    await stepUntilAnswered(page);
   }
 }
 
-/** No move: the reader waits for the client. */
-const ANSWER = '';
-const WALL = 'Build a wall between n1 and n2';
-const [WRITE, READ] = ['Write 20', 'Read key 3'];
-const SOLUTIONS = {
-  'lose-a-write': [WALL, WRITE, 'Time out n2', READ],
-  'forgetful-voter': [WRITE, 'Crash n2', 'Cross the wall of node:2', 'Restart n2', READ],
-  'figure-8': [
-    'Write 10',
-    'Crash n1',
-    'Remove the wall between n3 and n4',
-    'Restart n5',
-    'Time out n5',
-    'Time out n5',
-    READ,
-  ],
-  'power-cut': [
-    'Hold disk of node:2',
-    WRITE,
-    ANSWER,
-    'Crash n1',
-    'Crash n2',
-    'Release disk of node:2',
-    'Restart n2',
-    'Restart n3',
-    'Time out n3',
-    READ,
-  ],
-  'stale-read': [WALL, 'Time out n2', WRITE, ANSWER, 'Crash n2', READ],
-  'two-majorities': ['Time out n3', WRITE, 'Time out n1', 'Crash n3', READ],
-  'missed-split': ['Write 10', 'Split at key 3', READ],
+/**
+ * The name of the control that makes a move, and the node that must be selected for it. A move that no click makes has none.
+ * @param {string} move
+ * @returns {[string | RegExp, string?]}
+ */
+function controlOf(move) {
+  const [, left, right] = /^Build a wall: .*(n\d) \| (n\d)/.exec(move) ?? [];
+  const [, verb, owner] = /^(Hold|Release) the disk of n(\d)$/.exec(move) ?? [];
+  const [, crosser] = /^Let n(\d) cross the wall$/.exec(move) ?? [];
+  if (left) return [`Build a wall between ${left} and ${right}`];
+  if (verb) return [`${verb} disk`, owner];
+  if (crosser) return ['Cross the wall', crosser];
+  if (move === 'Heal all links') return [/^Remove the wall/];
+  return [move.startsWith('Write') ? /^Write \d+$/ : move];
+}
+
+const WALL = 'Build a wall: n1 | n2 and n3';
+const [WRITE, READ] = ['Write', 'Read key 3'];
+/** For each puzzle, moves that do not harm its solution, and the move of that solution which the rule stops. */
+const PUZZLES = {
+  'lose-a-write': { harmless: [WRITE, READ], stopped: 2 },
+  'forgetful-voter': { harmless: [WRITE, READ], stopped: 5 },
+  'figure-8': { harmless: ['Crash n4', 'Restart n4'], stopped: 1 },
+  'power-cut': { harmless: [WRITE, READ], stopped: 2 },
+  'stale-read': { harmless: [WRITE, READ], stopped: 5 },
+  'two-majorities': { harmless: ['Crash n5', 'Restart n5'], stopped: 1 },
+  'missed-split': { harmless: [WRITE, READ], stopped: 3 },
 };
 
-for (const [name, moves] of Object.entries(SOLUTIONS)) {
-  const isFirst = name === 'lose-a-write';
-  test(`${name} is solved on a phone, and stopped with the rule on`, {
-    tag: isFirst ? [] : '@nightly',
-  }, async ({ page }) => {
-    await page.setViewportSize({ width: 375, height: 667 });
-    await open(page, `?speed=10#scenario=${name}`);
-    await play(page, [...moves, ANSWER]);
-    const count = moves.filter((it) => it !== ANSWER).length;
-    await expect(verdictOf(page)).toHaveText(
-      `Solved in ${count} moves. The fewest that we know: ${count}.`,
-    );
-    await expect(verdictOf(page)).toBeInViewport();
-    const solved = await digest(page);
-    await button(page, 'Repeat my moves with the rule on').click();
-    await expect(page.getByTestId('detour')).toContainText('Raft stops you at move');
-    await expect(page.getByTestId('safety')).toContainText('Safety holds');
-    if (isFirst) await expectAccessible(page);
-    await button(page, 'Back to my run').click();
-    await expect(verdictOf(page)).toContainText('Solved');
-    expect(await digest(page)).toBe(solved);
-  });
+for (const [name, { harmless, stopped }] of Object.entries(PUZZLES)) {
+  for (const before of [[], harmless]) {
+    const isFirst = name === 'lose-a-write' && before.length > 0;
+    test(`${name} is solved on a phone as listed, after ${before.length} harmless moves, and stopped with the rule on`, {
+      tag: isFirst ? [] : '@nightly',
+    }, async ({ page }) => {
+      await page.setViewportSize({ width: 375, height: 667 });
+      await open(page, `?speed=10#scenario=${name}`);
+      await expect(verdictOf(page)).toContainText('0 moves');
+      const listed = await page.locator('.goal details li').allTextContents();
+      await play(page, [...before, ...listed]);
+      await expect(verdictOf(page)).toHaveText(
+        `Solved in ${before.length + listed.length} moves. The fewest that we know: ${listed.length}.`,
+      );
+      await expect(verdictOf(page)).toBeInViewport();
+      const solved = await digest(page);
+      await button(page, 'Repeat my moves with the rule on').click();
+      await expect(page.getByTestId('detour')).toContainText(
+        `Raft stops you at move ${before.length + stopped},`,
+      );
+      await expect(page.getByTestId('safety')).toContainText('Safety holds');
+      if (isFirst) await expectAccessible(page);
+      await button(page, 'Back to my run').click();
+      await expect(verdictOf(page)).toContainText('Solved');
+      expect(await digest(page)).toBe(solved);
+    });
+  }
 }
+
+test('a lost attempt says so, and Undo leads back to one that can be solved', {
+  tag: '@nightly',
+}, async ({ page }) => {
+  await open(page, '?speed=10#scenario=forgetful-voter');
+  await play(page, [WRITE, 'Crash n2', 'Heal all links']);
+  await expect(verdictOf(page)).toContainText('n1 no longer believes that it leads');
+  await button(page, 'Undo the last move').click();
+  await expect(verdictOf(page)).toContainText('2 moves so far');
+  await play(page, ['Let n2 cross the wall', 'Restart n2', READ]);
+  await expect(verdictOf(page)).toContainText('Solved in 5 moves');
+});
 
 test('a step back before the reader’s turn keeps the moves, and leads back to them', {
   tag: '@nightly',
@@ -184,8 +195,9 @@ test('the cluster says who can win, and plays how an entry is lost', async ({ pa
     /Yes/,
     /Yes/,
     /Yes/,
-    /No. n5 won in none of 7 runs/,
+    /No. n5 gets no majority: n1, n2, n3 and n4 have newer logs/,
   ]);
+  await expect(page.getByTestId('assumed')).toContainText('that all links can work again');
   await button(page, 'n1, entry 2 of term 1').click();
   await expect(page.getByTestId('loss')).toContainText('No.');
   await button(page, 'n1, entry 3 of term 1').click();

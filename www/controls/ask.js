@@ -57,12 +57,21 @@ export class AskDialog {
 
   /** @param {string} claim */
   #drawAnswer(claim) {
-    const { holds = null, text = '', script = '' } = this.answers.get(claim) ?? {};
-    if (holds === null) return html`<span class="soft">Searching…</span>`;
-    if (!holds) return html`<span><b>No.</b> ${text}</span>`;
+    const { truth = null, text = '', script = '' } = this.answers.get(claim) ?? {};
+    if (truth === null) return html`<span class="soft">Searching…</span>`;
+    if (truth !== 'true')
+      return html`<span><b>${truth === 'false' ? 'No.' : 'Undecided.'}</b> ${text}</span>`;
+    if (!script)
+      return html`<span><b>Yes.</b> ${text} <small>The paper’s rules allow this, but the search has found no run of OpenRaft to play.</small></span>`;
     const play = () => this.#play(script, text);
     const moves = script.split('\n').filter((it) => it && !it.startsWith('wait'));
     return html`<span><b>Yes.</b> ${text} <small>${moves.join(' · ')}</small></span><button type="button" aria-label="Play it: ${text}" @click=${play}>Play it</button>`;
+  }
+
+  /** @param {string} claim */
+  #drawAssumed(claim) {
+    const assumed = this.answers.get(claim)?.assumed;
+    return assumed ? html`<p class="soft" data-testid="assumed">${assumed}</p>` : nothing;
   }
 
   /**
@@ -100,12 +109,14 @@ export class AskDialog {
     };
     render(
       html`<form method="dialog"><h2 id="ask-title">Ask the cluster</h2><button type="submit" class="icon" aria-label="Close">×</button></form>
-        <p class="soft">Copies of this moment stop the leader, bring all nodes back, and try elections. A “no” is not a proof.</p>
+        <p class="soft">From this moment on, any message can be lost, and any node can time out or crash. The answers follow the rules of the Raft paper.</p>
         <h3>Who can win?</h3>
         <ul aria-live="polite" data-testid="winners">${this.#candidates().map((it) => html`<li>${this.#drawAnswer(it)}</li>`)}</ul>
+        ${this.#drawAssumed(this.#candidates()[0] ?? '')}
         <h3>Can this entry be lost?</h3>
         <div class="scroll"><table class="given"><thead><tr><td></td>${indexes.map((it) => html`<th scope="col">${it}</th>`)}</tr></thead><tbody>${this.logs.map(drawLog)}</tbody></table></div>
-        <p role="status" data-testid="loss">${this.entry ? this.#drawAnswer(this.entry) : 'Choose an entry.'}</p>`,
+        <p role="status" data-testid="loss">${this.entry ? this.#drawAnswer(this.entry) : 'Choose an entry.'}</p>
+        ${this.#drawAssumed(this.entry)}`,
       this.dialog,
     );
   }

@@ -6,7 +6,7 @@ import { html, nothing, render } from '../vendor/lit-html.js';
 
 /** @import { Session } from '../session.js' */
 
-/** The terms of a node's entries, and its current term; 0 for the highest one. @typedef {{ log: number[], term: number }} Start */
+/** The terms of a node's entries, and its current term; 0 lets the engine choose it. @typedef {{ log: number[], term: number }} Start */
 
 /** The stage draws a log of this length whole, together with a new leader's entry. */
 const ENTRIES_MAX = 11;
@@ -81,9 +81,8 @@ export class GivenDialog {
     };
     const setTerm = (/** @type {Event} */ event) =>
       this.#change(() => Object.assign(node, { term: Number(fieldOf(event).value) }));
-    const highest = Math.max(0, ...this.nodes.flatMap((it) => [...it.log, it.term]));
     return html`<tr><th scope="row">${name}</th>${indexes.map(cell)}
-      <td><input type="number" min="1" max="999" aria-label="currentTerm of ${name}" placeholder=${highest} .value=${node.term ? `${node.term}` : ''} @change=${setTerm}></td></tr>`;
+      <td><input type="number" min="1" max="999" aria-label="currentTerm of ${name}" placeholder="auto" .value=${node.term ? `${node.term}` : ''} @change=${setTerm}></td></tr>`;
   }
 
   async #start() {

@@ -90,7 +90,7 @@ export class Homework {
     this.noted = verdict;
     if (moves.length === 0 || task < 0 || state.view?.timeNs !== state.headNs) return;
     // Further moves do not spoil a solution, but a corrected goal can.
-    const isRefuted = attempt === this.tasks.work[task] && checks.every((it) => it.holds !== null);
+    const isRefuted = attempt === this.tasks.work[task] && checks.every((it) => it.truth !== null);
     if (isSolved || isRefuted || !this.tasks.solved[task]) this.set(task, attempt, isSolved);
   }
 

@@ -150,7 +150,7 @@ export class EngineHost {
    */
   judge(claims, trials, runsTrial) {
     const verdict = this.#engine.judge(claims, trials);
-    const needsTrial = runsTrial && verdict.checks.some(({ holds }) => holds === null);
+    const needsTrial = runsTrial && verdict.needsTrial;
     const runTrial = () => this.#engine.runTrial(claims, trials);
     return { verdict, trial: needsTrial ? this.#now.run.inCopy(runTrial) : null };
   }

@@ -5,6 +5,14 @@ import { html, nothing, repeat } from '../vendor/lit-html.js';
 /** @import { Exercise } from '../controls/exercise.js' */
 /** @import { ArticleGoal, Check, State } from '../types.d.ts' */
 
+/** The sign of a goal, and its name. */
+const SIGNS = {
+  true: ['✓', 'met'],
+  false: ['✗', 'unmet'],
+  undecided: ['?', 'undecided'],
+  open: ['…', 'open'],
+};
+
 const movesOf = (/** @type {number} */ count) => `${count} ${count === 1 ? 'move' : 'moves'}`;
 
 /**
@@ -19,17 +27,16 @@ export function drawGoal(goal, state, exercise, startAgain) {
   if (state.detour) return drawDetour(state.detour.text);
   /** @type {(text: string, check: Check | undefined) => unknown} */
   const drawItem = (text, check) => {
-    const holds = check?.holds ?? null;
-    const [sign, name] = holds === null ? ['…', 'open'] : holds ? ['✓', 'met'] : ['✗', 'unmet'];
-    const hasEvidence = holds === false && (check?.script || check?.pastNs);
+    const [sign, name] = SIGNS[check?.truth ?? 'open'];
+    const hasEvidence = check?.truth === 'false' && (check.script || check.pastNs);
     const waiting = playing ? 'This is tested when the run pauses.' : 'Testing…';
-    return html`<li class=${name}><b role="img" aria-label=${name}>${sign}</b><span>${text} <small>${check?.text || waiting}${hasEvidence ? html` <button type="button" class="link" @click=${() => exercise.show(check)}>Show me</button>` : nothing}</small></span></li>`;
+    return html`<li class=${name}><b role="img" aria-label=${name}>${sign}</b><span>${text} <small>${check?.text ? `${check.text} ${check.assumed}`.trim() : waiting}${hasEvidence ? html` <button type="button" class="link" @click=${() => exercise.show(check)}>Show me</button>` : nothing}</small></span></li>`;
   };
   const offersRule = verdict?.isSolved && state.commentary?.ruleOff;
   return html`<div class="goal" role="group" aria-label="Your goal">
     <ul data-testid="checks">${items.map((text, i) => drawItem(text, verdict?.checks[i]))}</ul>
     <p role="status" data-testid="verdict">${drawScore(goal, state)}</p>
-    <p class="row">${offersRule ? html`<button type="button" @click=${() => exercise.showWithRule()}>Repeat my moves with the rule on</button>` : nothing}<button type="button" @click=${startAgain}>Start again</button></p>
+    <p class="row">${verdict?.deadEnd ? html`<button type="button" @click=${() => exercise.session.undo()}>Undo the last move</button>` : nothing}${offersRule ? html`<button type="button" @click=${() => exercise.showWithRule()}>Repeat my moves with the rule on</button>` : nothing}<button type="button" @click=${startAgain}>Start again</button></p>
     ${repeat(
       [goal],
       (it) => it,
@@ -46,6 +53,8 @@ export function drawGoal(goal, state, exercise, startAgain) {
  */
 export function drawScore({ movesMax, solution }, { verdict }) {
   const count = verdict?.moves.length ?? 0;
+  if (verdict?.deadEnd && !verdict.problem)
+    return html`<b class="wrong">${verdict.deadEnd}</b>`;
   const result = verdict?.isSolved
     ? html`<b class="right">Solved</b> in ${movesOf(count)}.`
     : verdict?.problem

@@ -7,7 +7,7 @@ use crate::command::Command;
 use crate::error::{Error, ScriptError};
 use crate::exercise::{WAIT_MAX, moves_of};
 use crate::lesson::{
-    Case, Cue, Facts, Finding, Goal, Known, Prose, Query, Question, Section, Stop, Words,
+    Case, Cue, Facts, Finding, Goal, Known, Prose, Query, Question, Section, Stop, Truth, Words,
 };
 use crate::narrator::Picture;
 use crate::options::Options;
@@ -141,7 +141,7 @@ impl<'a> Played<'a> {
         let fill = |text: &str| self.known(section.stop).fill(text);
         let own = section.stop.filter(|_| section.is_stop);
         let is_homework = self.scenario.lesson.is_homework;
-        let logs = self.known(section.stop).at(None).unwrap_or_default().logs;
+        let logs = self.known(section.stop).reached(None).map_or(&[][..], |it| &it.logs);
         let task = |it: &Question| ArticleTask {
             text: fill(it.text.trim()),
             answers: it.answers.iter().map(|it| fill(&it.text)).collect(),
@@ -172,44 +172,59 @@ impl<'a> Played<'a> {
 
     fn question(&mut self, question: &Question, asked: Option<usize>) -> Option<ArticleQuestion> {
         let deciding = self.stops.iter().position(|it| it.id == question.decided_at);
-        let findings = self.decide(question, deciding).map_err(|it| it.to_string());
+        let facts = self.known(deciding).reached(None)?;
+        let findings = self.decide(question, facts, deciding).map_err(|it| it.to_string());
         let findings = findings.map_err(|it| self.mistake.get_or_insert(it)).ok()?;
         let (before, after) = (self.known(asked), self.known(deciding));
-        let answers = question.answers.iter().zip(findings).map(|(it, found)| {
+        let answers = question.answers.iter().zip(&findings).map(|(it, found)| {
             let reason = if it.reason.is_empty() && self.scenario.lesson.is_homework {
-                found.text
+                found.reason()
             } else {
                 after.fill(it.reason.trim())
             };
-            (before.fill(&it.text), found.holds, reason)
+            (before.fill(&it.text), found.holds(), reason)
         });
+        let undecided = findings.iter().enumerate().filter(|it| it.1.truth == Truth::Undecided);
         let decided = ArticleQuestion {
             text: before.fill(question.text.trim()),
             decided_ns: self.stop(&question.decided_at)?.at_ns,
             answers: answers.collect(),
+            undecided: undecided.map(|(at, it)| (at, it.reason())).collect(),
         };
         let right = decided.answers.iter().filter(|it| it.1).count();
         if right == 0 || right == decided.answers.len() && !question.takes_several {
             let which = if right == 0 { "no" } else { "every" };
-            let reason = format!(
-                "{which} answer is right at the stop \"{}\"; ```ask can name a later stop",
-                question.decided_at
+            let advice = decided.undecided.first().map_or(
+                "; ```ask can name a later stop".into(),
+                |(at, why)| {
+                    format!(
+                        ", where “{}” is undecided. {}",
+                        decided.answers[*at].0,
+                        why.trim_end_matches('.')
+                    )
+                },
             );
+            let reason =
+                format!("{which} answer is right at the stop \"{}\"{advice}", question.decided_at);
             self.mistake.get_or_insert(mistake(question.line, &reason).to_string());
         }
         Some(decided)
     }
 
     /// What the run says about each answer.
-    fn decide(&self, question: &Question, stop: Option<usize>) -> Result<Vec<Finding>, Error> {
+    fn decide(
+        &self,
+        question: &Question,
+        facts: &Facts,
+        stop: Option<usize>,
+    ) -> Result<Vec<Finding>, Error> {
         let (known, refuse) = (self.known(stop), |it: String| mistake(question.line, &it));
-        let mut facts = known.at(None).map_err(refuse)?;
         let needs_run = std::cell::Cell::new(!question.script.is_empty());
         let judge = |facts: &Facts, ask: &mut dyn FnMut(Query) -> Finding| {
             let mut case = Case { options: &self.options, facts, known, ask };
             question.answers.iter().map(|it| case.judge(&it.claim).map_err(refuse)).collect()
         };
-        let from_facts = judge(&facts, &mut |query| match query {
+        let from_facts = judge(facts, &mut |query| match query {
             Query::Rate => Finding { figure: facts.rate, ..Finding::default() },
             Query::Latency(None) => Finding { figure: facts.latency_ns(0), ..Finding::default() },
             _ => {
@@ -225,7 +240,8 @@ impl<'a> Played<'a> {
         commands.retain(|it| it.time_ns <= told_ns);
         commands.push(TimedCommand { fired: u64::MAX, time_ns: told_ns, command: Command::Mark });
         let mut run = Simulation::at_start(&self.options);
-        run.repeat(&commands, &mut |_, _| {});
+        run.repeat(&commands);
+        let mut facts = facts.clone();
         if !question.script.is_empty() {
             Script::parse(&question.script)?.run(&mut run, WAIT_MAX)?;
             facts = run.facts();

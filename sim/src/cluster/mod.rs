@@ -10,9 +10,11 @@ mod faults;
 mod given_rows;
 mod misplaced;
 mod operator;
+mod tap;
 mod wrong_disks;
 
 pub use command_results::CommandResult;
+pub(crate) use wrong_disks::copy_of;
 
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
@@ -43,6 +45,7 @@ use shardscope_core::runtime::{Owner, Runtime};
 use shardscope_core::trace::Trace;
 use shardscope_core::traffic::{MessageKind, Traffic};
 use shardscope_core::wire::SimulatedWire;
+use tap::{Tap, Tapped};
 
 /// The simulated cluster.
 pub(crate) struct Cluster {
@@ -50,6 +53,7 @@ pub(crate) struct Cluster {
     pub(crate) runtime: Runtime,
     pub(crate) trace: Trace,
     pub(crate) probe: Probe,
+    pub(crate) tap: Tap,
     network: Network<Message>,
     pub(crate) wire: SimulatedWire<Message>,
     pub(crate) nodes: Vec<Node>,
@@ -59,6 +63,8 @@ pub(crate) struct Cluster {
     /// The client that gets the requests of commands.
     pub(crate) chosen_client: Cell<ClientId>,
     pub(crate) placement: Placement,
+    /// The shards at the start. No event describes them.
+    pub(crate) first_shards: Vec<Descriptor>,
     disks: wrong_disks::Disks,
     connections: Rc<Connections>,
     pub(crate) operator: operator::Operator,
@@ -79,12 +85,13 @@ impl Cluster {
         let capacity = options.node_capacity;
         let (timeouts, sleep_after) = (options.timeouts(), options.sleep_after());
         let node_options = NodeOptions { raft: config, capacity, timeouts, sleep_after };
-        let first = first_shards(options);
+        let (first, tap) = (first_shards(options), Tap::default());
         let outer = runtime.clone();
         Ok(outer.enter(Owner::WORLD, || {
-            let (wire, network) = connect(&runtime, &trace, options);
+            let (wire, network) = connect(&runtime, &trace, &tap, options);
             let node = |n: u16| {
-                let (disk, medium) = prepare_machine(NodeId(n), &runtime, &probe, options, &first);
+                let (disk, medium) =
+                    prepare_machine(NodeId(n), &runtime, (&probe, &tap), options, &first);
                 let observers = (trace.clone(), probe.clone());
                 let (runtime, network) = (runtime.clone(), network.clone());
                 (
@@ -120,6 +127,7 @@ impl Cluster {
                 runtime,
                 trace,
                 probe,
+                tap,
                 network,
                 wire,
                 nodes,
@@ -127,6 +135,7 @@ impl Cluster {
                 clients,
                 chosen_client: Cell::new(ClientId(1)),
                 placement,
+                first_shards: first.into_iter().map(|it| it.descriptor).collect(),
                 disks: wrong_disks::Disks::new(disk),
                 connections,
                 operator: Default::default(),
@@ -299,6 +308,12 @@ impl Cluster {
             && self.running_replica(to, shard).is_some_and(|replica| !replica.is_apply_held)
     }
 
+    /// How many nodes a leader can give its entries to, including its own.
+    pub(crate) fn reached_by(&self, leader: NodeId, shard: ShardId) -> usize {
+        let nodes = self.nodes.iter().map(Node::id);
+        nodes.filter(|it| *it == leader || self.can_replicate(shard, leader, *it)).count()
+    }
+
     /// The leader of a shard. If several nodes believe that they lead, the one with the highest
     /// term.
     pub(crate) fn leader_among(
@@ -344,7 +359,7 @@ impl Drop for Cluster {
 fn prepare_machine(
     id: NodeId,
     runtime: &Runtime,
-    probe: &Probe,
+    (probe, tap): (&Probe, &Tap),
     options: &Options,
     shards: &[ShardLocation],
 ) -> (NodeDisk, SimulatedMedium) {
@@ -353,7 +368,7 @@ fn prepare_machine(
     runtime.set_clock(id.0, drawn.cast_signed() - spread.cast_signed(), 0);
     let latency = Duration::from_nanos(options.flush_latency_ns);
     let medium = SimulatedMedium::new(runtime.clone(), Owner { node: id.0, scope: 0 }, latency);
-    let disk = NodeDisk::with_medium(Rc::new(medium.clone()));
+    let disk = NodeDisk::with_medium(Rc::new(Tapped(medium.clone(), tap.clone())));
     if probe.is_on() {
         disk.set_observer(Rc::new(RowFacts::new(id, probe.clone())));
     }
@@ -368,6 +383,7 @@ fn prepare_machine(
 fn connect(
     runtime: &Runtime,
     trace: &Trace,
+    tap: &Tap,
     options: &Options,
 ) -> (SimulatedWire<Message>, Network<Message>) {
     let dispatcher = Rc::new(Dispatcher::default());
@@ -378,7 +394,7 @@ fn connect(
     let (runtime, trace) = (runtime.clone(), trace.clone());
     let wire = SimulatedWire::new(runtime, trace, options.links(), Rc::clone(&dispatcher));
     wire.set_sites(options.node_sites());
-    (wire.clone(), Network::new(Rc::new(wire), dispatcher))
+    (wire.clone(), Network::new(Rc::new(Tapped(wire, tap.clone())), dispatcher))
 }
 
 fn start_placement(

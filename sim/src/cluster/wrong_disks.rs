@@ -175,7 +175,7 @@ impl Cluster {
     }
 }
 
-fn copy_of(node: &Node) -> NodeDisk {
+pub(crate) fn copy_of(node: &Node) -> NodeDisk {
     let copy = NodeDisk::immediate();
     copy.format(node.disk().durable_rows());
     copy

@@ -1,6 +1,7 @@
 //! What a stop waits for: the words after `show` or `tell`.
 
 use crate::command::Command;
+use crate::run_history::Kind;
 use crate::script::Script;
 use crate::topic::Topic;
 use shardscope_core::event::EventKind;
@@ -72,9 +73,11 @@ impl Cue {
     }
 }
 
-/// The name of an event, or else of a step.
-pub(super) fn event_or_step(typed: &str) -> Result<&'static str, String> {
-    find(EventKind::NAMES, typed).or(find(Topic::NAMES, typed)).ok_or_else(|| {
+/// The event with this name, or else the step.
+pub(super) fn event_or_step(typed: &str) -> Result<Kind, String> {
+    let event = EventKind::NAMES.iter().position(|it| is_named(it, typed)).map(Kind::Event);
+    let step = || Topic::ALL.iter().find(|it| is_named(it.name(), typed)).copied().map(Kind::Step);
+    event.or_else(step).ok_or_else(|| {
         format!(
             "there is no event or step \"{typed}\"; write, for example: split-vote, or won on n2"
         )
@@ -90,9 +93,13 @@ fn named(text: &str) -> Option<(&str, Option<String>)> {
     }
 }
 
-/// People write a name with hyphens or with underscores.
 pub(super) fn find(names: &[&'static str], typed: &str) -> Option<&'static str> {
-    names.iter().copied().find(|name| name.replace('_', "-") == typed.replace('_', "-"))
+    names.iter().copied().find(|name| is_named(name, typed))
+}
+
+/// People write a name with hyphens or with underscores.
+fn is_named(name: &str, typed: &str) -> bool {
+    name.replace('_', "-") == typed.replace('_', "-")
 }
 
 pub(super) fn node(word: &str) -> Result<NodeId, String> {

@@ -7,33 +7,31 @@ use crate::checker::display_value;
 use crate::cluster::Cluster;
 use crate::observer::ClusterHistory;
 use crate::phase::PhasePlan;
-use crate::stage::{Exchange, StoredLog};
+use crate::run_history::{
+    Downtime, Entries, Occurrences, Request, RunHistory, StaleRead, StoredLog,
+};
 use shardscope_core::client::Client;
-use shardscope_core::event::{EventKind, Role};
-use shardscope_core::id::{ClientId, NodeId, ShardId};
+use shardscope_core::event::Role;
+use shardscope_core::id::{ClientId, NodeId};
+use shardscope_core::node::Node;
 use shardscope_core::operation::{Answer, Change, Operation};
-use shardscope_core::runtime::nanos;
+use shardscope_core::runtime::Time;
 use shardscope_runtime::time_text::span;
 
 /// The number of clients whose own latency a lesson can name.
 const CLIENTS_MAX: u64 = 12;
-/// Of an event that repeats itself more often, the first ones and the last one are remembered.
-const REPEATS_MAX: usize = 8;
 
+/// A moment of a run. The fields from `request` to `occurrences` are those of its [`RunHistory`].
 #[derive(Clone, Default)]
 pub(crate) struct Facts {
-    /// The node of the stop's cue.
-    pub(crate) node: Option<NodeId>,
-    /// Whether each node has accepted the last AppendEntries or RequestVote that it has answered.
-    pub(crate) answers: LiteMap<NodeId, bool>,
-    /// The major events and the narrator's steps since the stop before, in order, each with its node.
-    pub(super) events: Vec<(&'static str, Option<NodeId>)>,
-    /// The shards that have answered a scan.
-    scanned: Vec<ShardId>,
-    /// The last request that a command has given. `took_ns` also counts while it waits.
-    pub(super) request: Option<Exchange>,
-    /// The first read that has returned a value which its client had overwritten.
-    pub(crate) stale_read: Option<Exchange>,
+    pub(super) time: Time,
+    /// The last request that a command has given.
+    pub(crate) request: Option<Request>,
+    pub(super) stale_read: Option<StaleRead>,
+    pub(super) answers: LiteMap<NodeId, bool>,
+    pub(super) downtimes: LiteMap<NodeId, Downtime>,
+    pub(super) entries: Entries,
+    pub(super) occurrences: Occurrences,
     /// The throughput in the last second.
     pub(crate) rate: u64,
     /// The median latency in the last second: of all clients, and then of each.
@@ -42,57 +40,35 @@ pub(crate) struct Facts {
     pub(super) is_writable: bool,
     outage_ns: u64,
     failed: u64,
-    /// The nodes that believe that they lead the first shard.
-    pub(super) leaders: Vec<NodeId>,
+    /// The nodes that believe that they lead the first shard. A paused node keeps that belief.
+    pub(crate) leaders: Vec<NodeId>,
     /// The logs of that shard.
     pub(crate) logs: Vec<StoredLog>,
     pub(super) shards: u64,
     pub(super) fewest_voters: u64,
+    /// At a stop, the node of its cue.
+    node: Option<NodeId>,
+    /// At a stop, the number of shards that have answered a scan.
+    scanned: usize,
 }
 
 impl Facts {
-    pub(crate) fn note_scan(&mut self, event: &EventKind, cluster: &Cluster) {
-        if let EventKind::Scanned { start, .. } = *event {
-            let shard = cluster.shards().into_iter().find(|it| it.range.contains(start));
-            let new = shard.map(|it| it.shard).filter(|it| !self.scanned.contains(it));
-            self.scanned.extend(new);
-        }
-    }
-
-    /// Notes a major event, or a step.
-    pub(crate) fn note(&mut self, name: &'static str, node: Option<NodeId>) {
-        let mut same = (0..self.events.len()).filter(|at| self.events[*at] == (name, node));
-        if let Some(last) = same.nth(REPEATS_MAX) {
-            self.events.remove(last);
-        }
-        self.events.push((name, node));
-    }
-
-    /// Clears the recorded events after a stop.
-    pub(crate) fn forget_events(&mut self) {
-        (self.events, self.stale_read) = (Vec::new(), None);
-    }
-
-    /// The facts that have accumulated, with those of this moment.
-    pub(crate) fn at_present(
-        &self,
-        mut request: Option<Exchange>,
-        cluster: &Cluster,
-        history: &ClusterHistory,
-    ) -> Self {
+    pub(crate) fn read(cluster: &Cluster, history: &ClusterHistory, run: &RunHistory) -> Self {
         let now = cluster.runtime.now();
-        if let Some(waiting) = request.as_mut().filter(|it| it.outcome.is_none()) {
-            waiting.took_ns = nanos(now.since(waiting.since));
-        }
         let performance = history.load.performance(now);
         let of_client = |id| history.load.latency_of(&[ClientId(id)], now).median_ns;
-        let nodes = || cluster.nodes.iter().map(shardscope_core::node::Node::id);
-        let role = |node| Some(cluster.running_replica(node, PhasePlan::PARENT)?.raft?.role);
-        let shards = cluster.shards();
+        let role = |node: &Node| Some(node.replica_status(PhasePlan::PARENT)?.raft?.role);
+        let shards = history.all_shards([cluster.shards(), cluster.first_shards.clone()].concat());
         let voters = shards.iter().map(|it| it.members.iter().filter(|it| it.voter).count() as u64);
         let clients = cluster.clients.iter().map(Client::activity);
         Self {
-            request,
+            time: now,
+            request: run.requests.last,
+            stale_read: run.stale_read,
+            answers: run.answers.clone(),
+            downtimes: run.downtimes.clone(),
+            entries: run.entries.clone(),
+            occurrences: run.occurrences.clone(),
             rate: performance.requests_per_second.into(),
             latencies_ns: [performance.latency_ns]
                 .into_iter()
@@ -101,12 +77,22 @@ impl Facts {
             is_writable: history.unwritable().is_none(),
             outage_ns: history.longest_gap(now),
             failed: clients.map(|client| client.failed + client.unknown).sum(),
-            leaders: nodes().filter(|node| role(*node) == Some(Role::Leader)).collect(),
+            leaders: cluster
+                .nodes
+                .iter()
+                .filter(|it| role(it) == Some(Role::Leader))
+                .map(Node::id)
+                .collect(),
             logs: StoredLog::all(cluster),
             shards: shards.len() as u64,
             fewest_voters: voters.min().unwrap_or(0),
-            ..self.clone()
+            node: None,
+            scanned: 0,
         }
+    }
+
+    pub(crate) fn at_stop(self, node: Option<NodeId>, scanned: usize) -> Self {
+        Self { node, scanned, ..self }
     }
 
     pub(crate) fn describe_request(&self) -> String {
@@ -133,14 +119,14 @@ impl Facts {
                 Some((Operation::Write(Change::Put { value }), _)) => value.to_string(),
                 _ => "no answer".into(),
             },
-            ["time"] => span(self.request.map_or(0, |it| it.took_ns)),
+            ["time"] => span(self.request.map_or(0, |it| it.took_ns(self.time))),
             ["rate"] => self.rate.to_string(),
             ["latency"] => span(self.latency_ns(0)),
             ["latency", "of", "client", id] => {
                 span(self.latency_ns(id.parse().ok().filter(|it| (1..=CLIENTS_MAX).contains(it))?))
             }
             ["outage"] => span(self.outage_ns),
-            ["scanned"] => self.scanned.len().to_string(),
+            ["scanned"] => self.scanned.to_string(),
             ["failures"] if self.failed == 0 => "no request failed".into(),
             ["failures"] => format!("{} of the requests failed", self.failed),
             ["writes"] if self.is_writable => "writes continue".into(),
@@ -158,23 +144,28 @@ pub(crate) struct Known<'a> {
     pub(crate) facts: &'a [Option<Facts>],
 }
 
-impl Known<'_> {
+impl<'a> Known<'a> {
     pub(crate) const NOTHING: Self = Self { stops: &[], facts: &[] };
 
-    /// The facts at the stop with this id, or else at the last one.
-    pub(crate) fn at(self, id: Option<&str>) -> Result<Facts, String> {
+    /// The position of the stop with this id, or else of the last one.
+    pub(super) fn position(self, id: Option<&str>) -> Result<usize, String> {
         let index = self.stops.iter().rposition(|stop| id.is_none_or(|id| stop.id == id));
-        let index = index.ok_or_else(|| match id {
+        index.ok_or_else(|| match id {
             Some(id) => format!("this run has no stop \"{id}\" up to here"),
             None => "a figure needs a stop: put it below a heading that has a run block".into(),
-        })?;
-        Ok(self.facts.get(index).cloned().flatten().unwrap_or_default())
+        })
+    }
+
+    /// The facts at that stop, if the run has reached it.
+    pub(crate) fn reached(self, id: Option<&str>) -> Option<&'a Facts> {
+        self.facts.get(self.position(id).ok()?)?.as_ref()
     }
 
     /// The text of `rate`, or of `rate at before`.
     pub(super) fn figure(self, name: &str) -> Result<String, String> {
         let (figure, stop) = name.split_once(" at ").map_or((name, None), |it| (it.0, Some(it.1)));
-        self.at(stop)?.figure(&figure.split_whitespace().collect::<Vec<_>>()).ok_or_else(|| {
+        self.position(stop)?;
+        self.reached(stop).unwrap_or(&Facts::default()).figure(&figure.split_whitespace().collect::<Vec<_>>()).ok_or_else(|| {
             format!(
                 "there is no figure {{{name}}}; the figures are node, value, time, rate, latency, \
                  outage, failures, writes and scanned. To show braces, put them in backticks"

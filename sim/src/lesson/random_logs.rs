@@ -6,7 +6,7 @@ use crate::cluster::Cluster;
 use crate::command::Command;
 use crate::options::{Given, GivenEntry, Options};
 use crate::phase::PhasePlan;
-use crate::stage::StoredLog;
+use crate::run_history::StoredLog;
 use shardscope_core::id::NodeId;
 use shardscope_core::key::Key;
 use shardscope_core::runtime::Owner;
@@ -21,7 +21,7 @@ const LEASE_MS: u64 = 40;
 /// A run in which the logs have not become interesting after so many leaders is given up.
 const ROUNDS_MAX: usize = 8;
 
-/// Logs of at least three voters that conflict at some index.
+/// Logs of at least three voters that conflict at some index. They show their highest term, so that a student can count on it.
 pub(crate) fn random_logs(options: &Options, run: usize) -> Vec<Given> {
     let seeds = (0..)
         .map(|it: u64| options.seed.wrapping_mul(0x9e37_79b9) ^ (it << 40 | (run as u64) << 56));
@@ -75,7 +75,7 @@ fn draw(seed: u64, voters: u16) -> Option<Vec<Given>> {
             logs.rotate_left(first);
             let given = nodes.clone().zip(logs).map(|(node, it)| Given { node, ..it }).collect();
             let drawn = Options { given, ..options };
-            return drawn.check_given().is_ok().then_some(drawn.given);
+            return drawn.starts_in_highest_term().then_some(drawn.given);
         }
         if is_settled {
             return None;

@@ -4,7 +4,7 @@ use super::facts::{Known, names_in};
 use super::file::{Block, blocks};
 use super::task::{Item, Lines, at, put_line, split_word};
 use super::{
-    Cue, Goal, Lesson, LessonRun, Prose, Question, Section, Stop, Style, Switch, Words, check,
+    Claim, Cue, Goal, Lesson, LessonRun, Prose, Question, Section, Stop, Style, Switch, Words,
 };
 use crate::command::Command;
 use crate::error::ScriptError;
@@ -382,9 +382,11 @@ fn check_run(run: &LessonRun, options: &Options) -> Result<(), ScriptError> {
             "random logs need one shard with at least three voters, and no other given line";
         return Err(at(run.stops[0].line)(reason.into()));
     }
-    let Some(Goal { items, solution, .. }) = &run.goal else { return Ok(()) };
+    let Some(Goal { items, dead_ends, solution, .. }) = &run.goal else { return Ok(()) };
     let stops = Known { stops: &run.stops, facts: &[] };
-    items.iter().try_for_each(|it| check(&it.claim, options, stops).map_err(at(it.line)))?;
+    for item in items.iter().chain(dead_ends) {
+        Claim::parse(&item.claim, options, stops).map_err(at(item.line))?;
+    }
     Script::parse(solution)?.check(options)
 }
 
@@ -430,7 +432,7 @@ fn complete(
     };
     check_figures(text, index).map_err(at(*line))?;
     for Item { line, text, claim, reason, .. } in answers {
-        let claimed = check(claim, options, known(stops, Some(deciding)));
+        let claimed = Claim::parse(claim, options, known(stops, Some(deciding)));
         claimed
             .and(check_figures(text, index))
             .and(check_figures(reason, deciding))

@@ -53,6 +53,8 @@ pub(crate) struct Question {
 pub(crate) struct Goal {
     pub(crate) line: u32,
     pub(crate) items: Vec<Item>,
+    /// What the reader is told if an attempt has gone wrong for good.
+    pub(crate) dead_ends: Vec<Item>,
     /// The names of the commands that the reader may give.
     pub(crate) tools: Vec<&'static str>,
     pub(crate) moves_max: Option<u64>,
@@ -86,25 +88,30 @@ impl Question {
 impl Goal {
     pub(super) fn parse(line: u32, lines: &Lines<'_>) -> Result<Self, ScriptError> {
         let (mut goal, mut is_in_hint) = (Self { line, ..Self::default() }, false);
+        let mut is_in_dead_end = false;
         for &(line, text) in lines {
             let (word, rest) = split_word(text);
             let word = word.trim_end_matches(':').to_lowercase();
-            is_in_hint = word == "hint" || is_in_hint && !["tools", "moves", "-"].contains(&&*word);
+            is_in_hint = word == "hint"
+                || is_in_hint && !["tools", "moves", "-", "dead-end"].contains(&&*word);
+            is_in_dead_end = word == "dead-end" || is_in_dead_end && word == "if";
+            let items = if is_in_dead_end { &mut goal.dead_ends } else { &mut goal.items };
             match &*word {
                 "hint" => goal.hint = rest.into(),
                 _ if is_in_hint => goal.hint += &format!(" {text}"),
                 "moves" => goal.moves_max = Some(number(rest).map_err(at(line))?),
                 "tools" => goal.tools = tools(&rest.to_lowercase()).map_err(at(line))?,
-                _ if add_to_items(&mut goal.items, line, text)
-                    && goal.items.iter().all(|it| it.reason.is_empty()) => {}
+                "dead-end" => items.push(Item { line, text: rest.into(), ..Item::default() }),
+                _ if add_to_items(items, line, text)
+                    && items.iter().all(|it| it.reason.is_empty()) => {}
                 _ => {
                     return Err(at(line)(
-                        "a line of a goal begins with -, if, tools, moves or hint".into(),
+                        "a line of a goal begins with -, if, tools, moves, hint or dead-end".into(),
                     ));
                 }
             }
         }
-        check_items(&goal.items)?;
+        check_items(&goal.items).and(check_items(&goal.dead_ends))?;
         if goal.items.is_empty() {
             return Err(at(line)(format!("name at least one goal; {ITEMS}")));
         }

@@ -4,19 +4,17 @@ use std::time::Duration;
 
 use super::nodes::Nodes;
 use super::step::{ElectionStep, Step};
-use super::write_path::reached;
 use crate::cluster::Cluster;
 use crate::observer::ClusterHistory;
+use crate::run_history::{SplitVote, passes_votes, voters_of};
 use crate::stage::{NoVote, Past};
 use shardscope_core::event::{EventKind, Role};
 use shardscope_core::id::{NodeId, ShardId};
 use shardscope_core::majority::is_majority;
-use shardscope_core::network::Payload;
-use shardscope_core::node::{Node, NodeStatus};
+use shardscope_core::node::NodeStatus;
 use shardscope_core::placement::Layout;
-use shardscope_core::replica::ReplicaStatus;
 use shardscope_core::runtime::Time;
-use shardscope_core::traffic::{Endpoint, MessageKind, Traffic};
+use shardscope_core::traffic::{Endpoint, MessageKind};
 
 /// The interval at which followers are checked for missing heartbeats.
 const CHECK_INTERVAL: Duration = Duration::from_millis(100);
@@ -56,6 +54,7 @@ impl Elections {
     pub(super) fn note(
         &mut self,
         event: &EventKind,
+        split_vote: Option<&SplitVote>,
         cluster: &Cluster,
         past: Option<&Past>,
     ) -> Option<Step> {
@@ -64,7 +63,10 @@ impl Elections {
             self.ordered = Some((shard, node, self.last_began));
         }
         let election = self.followed.as_mut().filter(|it| event.shard() == Some(it.shard))?;
-        let (shard, step) = (election.shard, step_of(event, election.shard, cluster, past)?);
+        let split_vote =
+            split_vote.map(|it| ElectionStep::SplitVote(Nodes::of(&it.candidates), it.term));
+        let shard = election.shard;
+        let step = split_vote.or_else(|| step_of(event, shard, cluster, past))?;
         match step {
             ElectionStep::Won(_) => (self.followed, self.ordered) = (None, None),
             _ if election.told.len() == STEPS_MAX
@@ -148,9 +150,6 @@ fn step_of(
         EventKind::RoleChanged { node, role: Role::Leader, .. } => {
             return Some(ElectionStep::Won(node));
         }
-        EventKind::MessageDelivered { kind: MessageKind::Vote, reply: true, .. } => {
-            return split_vote(shard, cluster, past);
-        }
         EventKind::MessageSent {
             kind: kind @ (MessageKind::PreVote | MessageKind::Vote),
             reply,
@@ -174,56 +173,6 @@ fn step_of(
     // This can be the answer to an earlier request, while the vote is not on disk yet.
     (refusal.is_some() || past.is_none_or(|it| it.has_granted(from, to, term)))
         .then_some(ElectionStep::Vote { voter: from, candidate: to, refusal })
-}
-
-/// Whether the newest term has several candidates, all answers have arrived, and the voters that are left would give
-/// none of them a majority.
-fn split_vote(shard: ShardId, cluster: &Cluster, past: Option<&Past>) -> Option<ElectionStep> {
-    let replicas: Vec<_> =
-        cluster.nodes.iter().filter_map(|it| cluster.running_replica(it.id(), shard)).collect();
-    let term = replicas.iter().filter_map(|it| Some(it.raft.as_ref()?.term)).max()?;
-    let is_candidate = |it: &&ReplicaStatus| {
-        it.raft.as_ref().is_some_and(|it| (it.role, it.term) == (Role::Candidate, term))
-    };
-    let has_lost = |candidate: &ReplicaStatus| {
-        let own = candidate.address;
-        let may_vote = |node: &NodeId| match replicas.iter().find(|it| it.address.node == *node) {
-            Some(&ReplicaStatus { vote: Some(vote), .. }) if vote.0 == term => {
-                vote.1 == own.replica
-            }
-            Some(_) => passes_votes(own.node, *node, shard, cluster),
-            // A vote counts even if its voter has crashed since.
-            None => past.is_some_and(|it| it.has_granted(*node, own.node, term)),
-        };
-        let willing = cluster.nodes.iter().map(Node::id).filter(may_vote).count();
-        !is_majority(willing, voters_of(candidate))
-    };
-    let is_over = !cluster.wire.in_flight(|mut all| {
-        (&mut all).any(|(it, _)| it.shard == Some(shard) && it.payload.kind() == MessageKind::Vote)
-    });
-    // Then the candidates have lost to a wall, and not to each other.
-    let has_leader = replicas.iter().any(|it| {
-        let is_working = || is_majority(reached(shard, it.address.node, cluster), voters_of(it));
-        it.raft
-            .as_ref()
-            .is_some_and(|raft| raft.role == Role::Leader && (raft.term == term || is_working()))
-    });
-    let candidates: Nodes =
-        replicas.iter().filter(is_candidate).map(|it| it.address.node).collect();
-    (is_over
-        && !has_leader
-        && candidates.len() > 1
-        && replicas.iter().filter(is_candidate).all(has_lost))
-    .then_some(ElectionStep::SplitVote(candidates, term))
-}
-
-fn voters_of(replica: &ReplicaStatus) -> usize {
-    replica.descriptor.iter().flat_map(|it| &it.members).filter(|it| it.voter).count()
-}
-
-fn passes_votes(from: NodeId, to: NodeId, shard: ShardId, cluster: &Cluster) -> bool {
-    let votes = Traffic::between(from, to).of_shard(shard).of_kind(MessageKind::Vote);
-    from == to || cluster.is_up(to) && cluster.wire.passes(&votes)
 }
 
 /// The followers that have heard from no leader for `silence`, if they reach each other and are a majority.

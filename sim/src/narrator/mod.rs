@@ -29,9 +29,10 @@ use std::time::Duration;
 
 use crate::cluster::Cluster;
 use crate::command::Command;
-use crate::lesson::{Facts, Known};
+use crate::lesson::Known;
 use crate::observer::ClusterHistory;
 use crate::phase::PhasePlan;
+use crate::run_history::{Meaning, RunHistory};
 use crate::stage::{Call, Exchange, Past, Subject, Which};
 use crate::topic::Topic;
 use crate::view::{CaptionView, View};
@@ -42,7 +43,7 @@ pub(crate) use nodes::Nodes;
 use outline::Occurrence;
 pub(crate) use outline::Outline;
 pub use phases::CaptionTimes;
-use shardscope_core::event::{Event, EventKind};
+use shardscope_core::event::Event;
 use shardscope_core::id::NodeId;
 use shardscope_core::runtime::Time;
 use split::SplitEntry;
@@ -66,8 +67,8 @@ pub(crate) struct Narrator {
     turn: Option<(Turn, Outline)>,
     /// The number of commands so far.
     commands: usize,
-    /// The facts that accumulate between stops.
-    so_far: Facts,
+    /// The steps that the run's history has not got yet, whether they were told or not.
+    unreported: Vec<(Topic, Nodes)>,
     phases: phases::Phases,
     /// The end of a phase, until `update` has looked at its result.
     phase_end: Option<PhaseStep>,
@@ -171,23 +172,16 @@ impl Narrator {
         self.outline.as_ref().or(self.turn.as_ref().map(|it| &it.1)).map(Outline::known)
     }
 
-    pub(crate) fn facts_now(&self, cluster: &Cluster, history: &ClusterHistory) -> Facts {
-        self.so_far.at_present(self.requests.last(), cluster, history)
-    }
-
     pub(crate) fn turn(&self) -> Option<Turn> {
         self.turn.as_ref().map(|it| it.0)
     }
 
-    pub(crate) fn has_load(&self) -> bool {
-        self.requests.has_load()
-    }
-
     /// Ends the outline if it has given all its commands, and a goal follows.
-    fn begin_turn(&mut self, needs_marks: bool, cluster: &Cluster) {
+    fn begin_turn(&mut self, needs_marks: bool, cluster: &Cluster, run: &mut RunHistory) {
         if let Some(outline) = self.outline.take_if(|it| it.is_at_goal(needs_marks)) {
             self.turn =
                 Some((Turn { time: cluster.runtime.now(), commands: self.commands }, outline));
+            run.stale_read = None;
         }
     }
 
@@ -205,11 +199,12 @@ impl Narrator {
         command: &Command,
         cluster: &Cluster,
         history: &ClusterHistory,
+        run: &mut RunHistory,
     ) {
         self.is_overtaken = true;
         self.phases.is_authored |= command.is_narration() && *command != Command::Mark;
         if self.outline.as_mut().is_some_and(|outline| !outline.expects(command)) {
-            self.begin_turn(false, cluster);
+            self.begin_turn(false, cluster, run);
             self.outline = None;
         }
         self.commands += 1;
@@ -236,19 +231,24 @@ impl Narrator {
             .or_else(|| Background::of(command, cluster).filter(|_| is_told).map(Step::Background));
         self.offer(step, cluster);
         self.reach(Occurrence::Command(command), cluster);
-        self.tell_stops(cluster, history);
-        self.begin_turn(true, cluster);
+        self.tell_stops(cluster, history, run);
+        self.begin_turn(true, cluster, run);
     }
 
     /// Notes an event. `cluster` is in the state after all events of this instant.
-    pub(crate) fn note(&mut self, event: &Event, cluster: &Cluster) {
+    pub(crate) fn note(
+        &mut self,
+        event: &Event,
+        meaning: &Meaning,
+        cluster: &Cluster,
+        run: &mut RunHistory,
+    ) {
         if let Some(past) = &mut self.past {
             past.note(&event.kind, cluster);
             if !self.requests.has_load() {
                 past.calls.note(&event.kind, cluster);
             }
         }
-        self.note_facts(&event.kind, cluster);
         let will_delete = |node| relocation::will_delete(node, PhasePlan::CHILD, cluster);
         if cluster.options.supports_phases()
             && let Some((phase, step)) = self.phases.note(&event.kind, &will_delete)
@@ -258,7 +258,12 @@ impl Narrator {
                 _ => self.tell_phase(phase, step, cluster),
             }
         }
-        let step = self.elections.note(&event.kind, cluster, self.past.as_ref());
+        let step = self.elections.note(
+            &event.kind,
+            meaning.split_vote.as_ref(),
+            cluster,
+            self.past.as_ref(),
+        );
         self.offer(step, cluster);
         let step = match self.shows_every_entry() {
             true => self.takeovers.note(
@@ -273,31 +278,31 @@ impl Narrator {
         self.offer(step, cluster);
         let step = self.drain.note(&event.kind);
         self.offer(step, cluster);
-        let step = self.requests.note(event, cluster);
+        let step = self.requests.note(event, meaning.stale_read, cluster);
         self.offer(step, cluster);
         let step = self.dropped.note(&event.kind, cluster);
         self.offer(step, cluster);
-        self.reach(Occurrence::Event(&event.kind), cluster);
+        self.reach(Occurrence::Event(&event.kind, meaning), cluster);
         if let Some(step) = self.outline.as_ref().and_then(|_| Outline::step_of(event)) {
             self.select(&step, None, cluster);
         }
+        self.report_steps(run);
     }
 
-    fn note_facts(&mut self, event: &EventKind, cluster: &Cluster) {
-        if event.is_major() {
-            self.so_far.note(event.name(), event.node());
-        }
-        if let Some((node, accepts)) = outline::answer(event, self.current_call()) {
-            self.so_far.answers.insert(node, accepts);
-        }
-        if self.outline.is_some() {
-            self.so_far.note_scan(event, cluster);
+    fn report_steps(&mut self, run: &mut RunHistory) {
+        for (topic, nodes) in self.unreported.drain(..) {
+            run.occurrences.note_told(topic, &nodes.iter().collect::<Vec<_>>());
         }
     }
 
     /// Looks for the steps that no single event marks, such as the end of a move.
-    pub(crate) fn update(&mut self, cluster: &Cluster, history: &ClusterHistory) {
-        self.tell_stops(cluster, history);
+    pub(crate) fn update(
+        &mut self,
+        cluster: &Cluster,
+        history: &ClusterHistory,
+        run: &mut RunHistory,
+    ) {
+        self.tell_stops(cluster, history, run);
         self.update_calls(cluster);
         // The page can stop only at an event.
         if std::mem::replace(&mut self.seen, cluster.trace.seq()) == self.seen {
@@ -320,7 +325,7 @@ impl Narrator {
         self.offer(step, cluster);
         let step = self.dropped.update(cluster.runtime.now());
         self.offer(step, cluster);
-        self.tell_stops(cluster, history);
+        self.tell_stops(cluster, history, run);
         if let Some(newest) = self.told.last_mut().filter(|it| it.holds_at.is_none())
             && newest.find_subject(cluster)
         {
@@ -369,13 +374,7 @@ impl Narrator {
     /// Tells a step, unless the scenario leaves it out.
     fn select(&mut self, step: &Step, phase: Option<u8>, cluster: &Cluster) {
         let mut sentence = wording::of(step);
-        let nodes = sentence.nodes.iter().map(Some);
-        for node in nodes.chain(sentence.nodes.iter().next().is_none().then_some(None)) {
-            self.so_far.note(sentence.topic.name(), node);
-        }
-        if let Step::Request(read @ Exchange { missed_value: Some(_), .. }, _) = *step {
-            self.so_far.stale_read.get_or_insert(read);
-        }
+        self.unreported.push((sentence.topic, sentence.nodes));
         if self.reach(Occurrence::Step(step), cluster) || self.is_in_lesson() {
             return;
         }
@@ -431,10 +430,11 @@ impl Narrator {
     }
 
     /// Tells the stops that this instant has reached. Their figures need the history of all its events.
-    fn tell_stops(&mut self, cluster: &Cluster, history: &ClusterHistory) {
+    fn tell_stops(&mut self, cluster: &Cluster, history: &ClusterHistory, run: &mut RunHistory) {
+        self.report_steps(run);
         while let Some(outline) = &mut self.outline
             && let Some((id, mut sentence, call)) =
-                outline.tell(&mut self.so_far, &self.requests, cluster, history)
+                outline.tell(self.requests.has_load(), run, cluster, history)
         {
             if sentence.topic == Topic::Crash && self.changes.is_under_way() {
                 // What matters is how far the change has come.

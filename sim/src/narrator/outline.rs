@@ -5,13 +5,13 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use super::nodes::Nodes;
-use super::requests::Requests;
 use super::step::{Background, ElectionStep, MoveStep, Reroute, Step};
 use super::wording::{self, Hold, Sentence};
 use crate::cluster::Cluster;
 use crate::command::Command;
 use crate::lesson::{BALANCING, Cue, Facts, Known, Lesson, LessonRun, Stop, Style, Words};
 use crate::observer::ClusterHistory;
+use crate::run_history::{Meaning, Occurrences, RunHistory};
 use crate::stage::{Call, Exchange};
 use crate::topic::Topic;
 use shardscope_core::event::{Event, EventKind, OperationOutcome, Role};
@@ -21,7 +21,7 @@ use shardscope_core::id::{NodeId, ShardId};
 #[derive(Clone, Copy)]
 pub(super) enum Occurrence<'a> {
     Command(&'a Command),
-    Event(&'a EventKind),
+    Event(&'a EventKind, &'a Meaning),
     Step(&'a Step),
 }
 
@@ -39,6 +39,8 @@ pub(crate) struct Outline {
     /// The stops that this instant has reached, until they are told.
     reached: VecDeque<Reached>,
     clocks_ahead: Nodes,
+    /// The shards that have answered a scan.
+    scanned: Vec<ShardId>,
 }
 
 struct Reached {
@@ -62,6 +64,7 @@ impl Outline {
             last: None,
             reached: VecDeque::new(),
             clocks_ahead: Nodes::default(),
+            scanned: Vec::new(),
         }
     }
 
@@ -111,10 +114,15 @@ impl Outline {
         call: Option<&Call>,
         cluster: &Cluster,
     ) -> bool {
-        let Some(stop) = self.advance(what, call, cluster) else { return false };
+        if let Occurrence::Event(&EventKind::Scanned { start, .. }, _) = what {
+            let shard = cluster.shards().into_iter().find(|it| it.range.contains(start));
+            let new = shard.map(|it| it.shard).filter(|it| !self.scanned.contains(it));
+            self.scanned.extend(new);
+        }
+        let Some(stop) = self.advance(what, cluster) else { return false };
         let (of_step, node) = match what {
             Occurrence::Step(step) => (Some(wording::of(step)), None),
-            Occurrence::Event(event) => (None, event.node()),
+            Occurrence::Event(event, _) => (None, event.node()),
             Occurrence::Command(_) => (None, None),
         };
         let node = node.or(of_step.as_ref().and_then(|it| it.nodes.iter().next()));
@@ -123,18 +131,12 @@ impl Outline {
     }
 
     /// Counts the cue that this is, and returns its stop if it was the last one there.
-    fn advance(
-        &mut self,
-        what: Occurrence<'_>,
-        call: Option<&Call>,
-        cluster: &Cluster,
-    ) -> Option<usize> {
+    fn advance(&mut self, what: Occurrence<'_>, cluster: &Cluster) -> Option<usize> {
         let (stops, seq) = (&self.script().stops, cluster.trace.seq());
         let cue_of = |at: usize| stops[at].cues.get(self.progress[at]);
         let is_reached = |at: usize| {
             let is_again = |cue: &Cue| matches!((cue, &self.last), (Cue::Step(name, _), Some((Cue::Step(last, _), then))) if (name, seq) == (last, *then));
-            cue_of(at)
-                .is_some_and(|cue| self.matches(&stops[at], cue, what, call) && !is_again(cue))
+            cue_of(at).is_some_and(|cue| self.matches(&stops[at], cue, what) && !is_again(cue))
         };
         let mut open = (0..stops.len()).filter(|at| cue_of(*at).is_some());
         let at = open.find(|at| is_reached(*at) || !stops[*at].is_optional)?;
@@ -144,7 +146,7 @@ impl Outline {
         (self.progress[at] == cues).then_some(at)
     }
 
-    fn matches(&self, stop: &Stop, cue: &Cue, what: Occurrence<'_>, call: Option<&Call>) -> bool {
+    fn matches(&self, stop: &Stop, cue: &Cue, what: Occurrence<'_>) -> bool {
         let is_on = |place: &Option<String>, nodes: Nodes, shard: Option<ShardId>| {
             let names = nodes.iter().map(|it| it.to_string());
             let mut names = names.chain(shard.map(|it| it.to_string()));
@@ -156,7 +158,7 @@ impl Outline {
             (Cue::Command(wanted), Occurrence::Command(_)) => {
                 self.script().commands[..self.given].last() == Some(wanted)
             }
-            (Cue::Event(name, place), Occurrence::Event(event)) => {
+            (Cue::Event(name, place), Occurrence::Event(event, _)) => {
                 event.name() == *name
                     && is_on(place, event.node().into_iter().collect(), event.shard())
             }
@@ -165,7 +167,7 @@ impl Outline {
                 let is_kind = matches!(step, Step::Move(_, MoveStep::Balancing { is_replica, .. }) if BALANCING[usize::from(*is_replica)] == *name);
                 (topic.name() == *name || is_kind) && is_on(place, nodes, shard)
             }
-            (&Cue::Message { node, is_received, kind, is_reply }, Occurrence::Event(event)) => {
+            (&Cue::Message { node, is_received, kind, is_reply }, Occurrence::Event(event, _)) => {
                 let (arrives, actual, reply) = match *event {
                     EventKind::MessageSent { kind, reply, .. } => (false, kind, reply),
                     EventKind::MessageDelivered { kind, reply, .. } => (true, kind, reply),
@@ -174,8 +176,8 @@ impl Outline {
                 (event.node(), arrives, reply) == (Some(node), is_received, is_reply)
                     && actual.to_string() == kind
             }
-            (&Cue::Answer { node, accepts }, Occurrence::Event(event)) => {
-                answer(event, call) == Some((node, accepts))
+            (&Cue::Answer { node, accepts }, Occurrence::Event(_, meaning)) => {
+                meaning.answer == Some((node, accepts))
             }
             _ => false,
         }
@@ -184,19 +186,18 @@ impl Outline {
     /// Takes the facts of the next stop that was reached, and returns its id, its sentence and its call.
     pub(super) fn tell(
         &mut self,
-        so_far: &mut Facts,
-        requests: &Requests,
+        has_load: bool,
+        run: &mut RunHistory,
         cluster: &Cluster,
         history: &ClusterHistory,
     ) -> Option<(String, Sentence, Option<Call>)> {
         let Reached { stop: at, node, of_step, call } = self.reached.pop_front()?;
-        so_far.node = node;
-        self.facts[at] = Some(so_far.at_present(requests.last(), cluster, history));
-        so_far.forget_events();
+        self.facts[at] = Some(Facts::read(cluster, history, run).at_stop(node, self.scanned.len()));
+        run.occurrences = Occurrences::default();
         let stops = &self.script().stops;
         let (stop, known) = (&stops[at], Known { stops: &stops[..=at], facts: &self.facts });
         let (text, details) = match &stop.words {
-            Words::None => return self.tell(so_far, requests, cluster, history),
+            Words::None => return self.tell(has_load, run, cluster, history),
             Words::OfStep => return Some((stop.id.clone(), of_step?, call)),
             Words::Own { text, details } => (text, details),
         };
@@ -209,7 +210,7 @@ impl Outline {
             (own.subject, own.entries) = (subject, Vec::new());
         }
         // Under load, the figures are true only at this instant.
-        let is_instant = requests.has_load() || !self.tells_everything();
+        let is_instant = has_load || !self.tells_everything();
         own.hold = if is_instant { Hold::After(Duration::ZERO) } else { wording::HOLD };
         own.deviation = stop.deviation.or(own.deviation);
         Some((stop.id.clone(), own, call))
@@ -253,13 +254,4 @@ impl Outline {
             _ => return None,
         }))
     }
-}
-
-/// The node that answers an AppendEntries or a RequestVote in this event, and whether it accepts.
-pub(super) fn answer(event: &EventKind, call: Option<&Call>) -> Option<(NodeId, bool)> {
-    use shardscope_core::traffic::MessageKind::{Append, Vote};
-    let EventKind::MessageSent { kind: Append | Vote, reply: true, .. } = event else {
-        return None;
-    };
-    event.node().zip(call?.is_accepted())
 }

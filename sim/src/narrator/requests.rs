@@ -7,10 +7,11 @@ use super::step::{RequestStep, Step};
 use super::write_path::WritePath;
 use crate::cluster::Cluster;
 use crate::command::Command;
+use crate::run_history::StaleRead;
 use crate::stage::Exchange;
 use shardscope_core::event::{Event, EventKind, Role};
 use shardscope_core::id::{NodeId, ShardId};
-use shardscope_core::operation::{Answer, ReadPolicy, WriteAnswer};
+use shardscope_core::operation::ReadPolicy;
 use shardscope_core::plant::Plant;
 use shardscope_core::runtime::Time;
 use shardscope_core::traffic::{Endpoint, MessageKind};
@@ -37,11 +38,6 @@ impl Requests {
     /// The latest requests; `None` if there were others among them.
     pub(super) fn history(&self) -> Option<Vec<Exchange>> {
         (!self.has_load).then(|| self.answered.iter().chain(&self.pending).copied().collect())
-    }
-
-    /// The request that was given last.
-    pub(super) fn last(&self) -> Option<Exchange> {
-        self.answered.iter().chain(&self.pending).copied().max_by_key(|it| it.since)
     }
 
     pub(super) fn has_load(&self) -> bool {
@@ -75,7 +71,7 @@ impl Requests {
         let exchange =
             Exchange { since: now, ..Exchange::new(cluster.chosen_client.get(), key, operation) };
         if self.pending.len() == REQUESTS_MAX {
-            // The history of a key must have no gaps.
+            // The stage shows all requests or none.
             *self = Self { has_load: true, ..Self::default() };
         }
         self.pending.push_back(exchange);
@@ -83,7 +79,12 @@ impl Requests {
         Some(Step::Request(exchange, RequestStep::Queued))
     }
 
-    pub(super) fn note(&mut self, event: &Event, cluster: &Cluster) -> Option<Step> {
+    pub(super) fn note(
+        &mut self,
+        event: &Event,
+        stale_read: Option<StaleRead>,
+        cluster: &Cluster,
+    ) -> Option<Step> {
         let is_alone = self.pending.len() == 1;
         match event.kind {
             EventKind::Invoked { client, serial, key, operation } => {
@@ -100,8 +101,8 @@ impl Requests {
                     .position(|it| it.client == client && it.serial.is_some())?;
                 let request = self.pending.remove(at)?;
                 let took_ns = event.time.as_nanos() - request.since.as_nanos();
-                let mut exchange = Exchange { outcome: Some(outcome), answer, took_ns, ..request };
-                exchange.missed_value = self.missed_value(&exchange);
+                let exchange =
+                    Exchange { outcome: Some(outcome), answer, stale_read, took_ns, ..request };
                 if self.answered.len() == REQUESTS_MAX {
                     self.answered.pop_front();
                 }
@@ -145,24 +146,6 @@ impl Requests {
             }
         }
         self.path.as_mut()?.note(&event.kind, cluster)
-    }
-
-    /// If a read has returned a value that its own client had overwritten, the newer value.
-    fn missed_value(&self, read: &Exchange) -> Option<u64> {
-        let Some(Answer::Value(found)) = read.answer else { return None };
-        let mut all = self.answered.iter().chain(&self.pending);
-        if all.any(|it| it.key == read.key && it.client != read.client) {
-            // Requests of several clients overlap, and only the checkers can judge them.
-            return None;
-        }
-        let mut writes =
-            self.answered.iter().filter(|it| it.key == read.key && it.operation.is_write());
-        let is_done = |it: &Exchange| it.answer == Some(Answer::Written(WriteAnswer::Done));
-        let last = writes.next_back().filter(|it| is_done(it) && it.value() != found)?;
-        // Under load, another client can delete a key, but cannot write the same value.
-        let is_old =
-            !self.has_load || found.is_some() && writes.clone().any(|it| it.value() == found);
-        last.value().filter(|_| is_old && writes.all(is_done))
     }
 }
 

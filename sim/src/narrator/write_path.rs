@@ -58,7 +58,7 @@ impl WritePath {
                     }
                     (flushed, voters)
                         if cluster.holds_timers()
-                            && flushed == reached(*shard, *leader, cluster) =>
+                            && flushed == cluster.reached_by(*leader, *shard) =>
                     {
                         WriteStep::Minority { flushed, voters }
                     }
@@ -91,15 +91,6 @@ pub(super) fn leads(node: NodeId, shard: ShardId, cluster: &Cluster) -> bool {
         .running_replica(node, shard)
         .and_then(|it| it.raft)
         .is_some_and(|it| it.role == Role::Leader)
-}
-
-/// The number of replicas that can store a leader's entries, its own included.
-pub(super) fn reached(shard: ShardId, leader: NodeId, cluster: &Cluster) -> usize {
-    cluster
-        .nodes
-        .iter()
-        .filter(|it| it.id() == leader || cluster.can_replicate(shard, leader, it.id()))
-        .count()
 }
 
 /// How many of a leader's voters have an entry on disk, and how many there are. `None` during a change of the voters,

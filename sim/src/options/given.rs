@@ -29,8 +29,8 @@ const EXAMPLE: &str = "write, for example: given n1 log 1 1 2:3=20 term 3 vote n
 /// # Ok::<(), Box<dyn std::error::Error>>(())
 /// ```
 ///
-/// A voter that is not named has an empty log. Without `term`, a voter is in the highest term that any line names. What
-/// an entry writes needs to be said only once.
+/// A voter that is not named has an empty log. Without `term`, a voter is in the highest term that any line names, or in
+/// a later one if only a later leader can have spread the entries. What an entry writes needs to be said only once.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(try_from = "String", into = "String")]
 pub struct Given {
@@ -77,10 +77,15 @@ impl GivenEntry {
 }
 
 impl Options {
-    /// The state of each voter; empty if none is given.
-    pub(crate) fn starting_states(&self) -> Vec<StartingState> {
+    /// The highest term in any given line.
+    pub(super) fn highest_given_term(&self) -> u64 {
         let terms = self.given.iter().flat_map(|it| it.log.iter().map(|it| it.term).chain(it.term));
-        let highest = terms.max().unwrap_or(0);
+        terms.max().unwrap_or(0)
+    }
+
+    /// The state of each voter, if those without a term or a vote are in `default_term`.
+    pub(super) fn states_in(&self, default_term: u64) -> Vec<StartingState> {
+        let term_of_vote = |line: &Given| line.vote.map(|_| self.highest_given_term());
         let complete = |(at, own): (usize, &GivenEntry)| {
             let mut same = self.given.iter().filter_map(|it| it.log.get(at));
             let named = same.find(|it| it.term == own.term && it.write.is_some());
@@ -91,7 +96,7 @@ impl Options {
             StartingState {
                 node,
                 log: line.iter().flat_map(|it| it.log.iter().enumerate()).map(complete).collect(),
-                term: line.and_then(|it| it.term).unwrap_or(highest),
+                term: line.and_then(|it| it.term.or(term_of_vote(it))).unwrap_or(default_term),
                 vote: line.and_then(|it| it.vote),
                 commit: line.map_or(0, |it| it.commit),
             }

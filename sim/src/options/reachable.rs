@@ -1,7 +1,9 @@
-//! Refuses a given state that Raft cannot reach, and names the rule that it breaks.
+//! Says whether Raft can reach a given state, and names the rule that it breaks.
 //!
-//! Each rule is necessary. Together they keep the safety properties true in every run from that state.
+//! Each rule is necessary. Together they keep the safety properties true in every run from that state, so a run can start
+//! from it. Only a search for its elections proves that it is reachable.
 
+use super::elections::{Search, last, older};
 use super::{GivenEntry, Options, StartingState};
 use shardscope_core::id::NodeId;
 use shardscope_core::majority::is_majority;
@@ -12,33 +14,98 @@ type Rule = fn(&StartingState, &[StartingState]) -> Option<String>;
 /// A rule may assume that the earlier ones hold for all voters.
 const RULES: [Rule; 6] = [terms_rise, logs_match, one_leader, vote, leaders_won, commit];
 
+/// Whether a run can lead to a given state. A reason is a sentence without its full stop.
+pub(crate) enum Reachability {
+    Reachable,
+    Unreachable(String),
+    Unknown(String),
+}
+
 impl Options {
+    /// The state of each voter; empty if none is given.
+    pub(crate) fn starting_states(&self) -> Vec<StartingState> {
+        let highest = self.highest_given_term();
+        let all = self.states_in(highest);
+        if all.iter().all(|it| leaders_won(it, &all).is_none()) {
+            return all;
+        }
+        let later =
+            (highest + 1..=self.last_needed_term()).find(|it| Search::lenient(&all).succeeds(*it));
+        later.map_or(all, |term| self.states_in(term))
+    }
+
+    /// Whether the given state is valid without a term that no line names.
+    pub(crate) fn starts_in_highest_term(&self) -> bool {
+        broken_rule(&self.states_in(self.highest_given_term())).is_none()
+    }
+
+    /// A later leader matters only if it gives another voter its log, and each voter needs that once.
+    fn last_needed_term(&self) -> u64 {
+        self.highest_given_term() + u64::from(self.voters)
+    }
+
+    pub(crate) fn reachability(&self) -> Reachability {
+        if let Err((node, reason)) = self.check_given_nodes() {
+            return Reachability::Unknown(format!("{node}: {reason}"));
+        }
+        let all = self.states_in(self.last_needed_term());
+        if let Some((node, reason)) = broken_rule(&all) {
+            return Reachability::Unreachable(format!("{node}: {reason}"));
+        }
+        let last_term = all.iter().map(|it| it.term).max().unwrap_or(0);
+        let committing =
+            all.iter().map(|own| committing(own, &all).filter(|it| last(it).0 <= own.term));
+        if committing
+            .collect::<Option<_>>()
+            .is_some_and(|it| Search::strict(&all, it).succeeds(last_term))
+        {
+            Reachability::Reachable
+        } else if Search::lenient(&all).succeeds(last_term) {
+            Reachability::Unknown(
+                "These logs break no rule, but the search has found no run that leads to them"
+                    .into(),
+            )
+        } else {
+            Reachability::Unreachable("No elections lead to these logs: a majority would have refused one of their leaders".into())
+        }
+    }
+
     pub(crate) fn check_given(&self) -> Result<(), String> {
+        let misfit = self.given.iter().find_map(|given| {
+            let mut keys = given.log.iter().filter_map(|it| Some(it.write?.0));
+            let reason = match keys.find(|key| !self.key_space().contains(*key)) {
+                _ if self.initial_shards > 1 => "a given log needs a single shard".into(),
+                key => format!("key {} is not among the keys {}", key?, self.key_space()),
+            };
+            Some((given.node, reason))
+        });
+        let mistake = misfit.or(self.check_given_nodes().err());
+        let mistake = mistake.or_else(|| broken_rule(&self.starting_states()));
+        mistake.map_or(Ok(()), |(node, reason)| Err(format!("given {node}: {reason}")))
+    }
+
+    fn check_given_nodes(&self) -> Result<(), (NodeId, String)> {
         for (at, given) in self.given.iter().enumerate() {
             let (node, voters) = (given.node, self.voters);
-            let mut keys = given.log.iter().filter_map(|it| Some(it.write?.0));
-            let mut nodes = [node].into_iter().chain(given.vote);
-            let reason = if self.initial_shards > 1 {
-                "a given log needs a single shard".into()
-            } else if let Some(NodeId(count)) = nodes.find(|it| it.0 > voters) {
+            if let Some(NodeId(count)) =
+                [node].into_iter().chain(given.vote).find(|it| it.0 > voters)
+            {
                 let more = if count > self.nodes { "nodes and voters" } else { "voters" };
-                format!("there are only {voters} voters: set the option {more} to {count}")
-            } else if self.given[..at].iter().any(|it| it.node == node) {
-                "this node is given twice".into()
-            } else if let Some(key) = keys.find(|key| !self.key_space().contains(*key)) {
-                format!("key {key} is not among the keys {}", self.key_space())
-            } else {
-                continue;
-            };
-            return Err(format!("given {node}: {reason}"));
+                return Err((
+                    node,
+                    format!("there are only {voters} voters: set the option {more} to {count}"),
+                ));
+            }
+            if self.given[..at].iter().any(|it| it.node == node) {
+                return Err((node, "this node is given twice".into()));
+            }
         }
-        let all = self.starting_states();
-        let broken = |rule: Rule| all.iter().find_map(|it| Some((it.node, rule(it, &all)?)));
-        RULES
-            .into_iter()
-            .find_map(broken)
-            .map_or(Ok(()), |(node, why)| Err(format!("given {node}: {why}")))
+        Ok(())
     }
+}
+
+fn broken_rule(all: &[StartingState]) -> Option<(NodeId, String)> {
+    RULES.into_iter().find_map(|rule| all.iter().find_map(|it| Some((it.node, rule(it, all)?))))
 }
 
 fn terms_rise(own: &StartingState, _: &[StartingState]) -> Option<String> {
@@ -134,7 +201,26 @@ fn may_have_sent(term: u64, entries: &[GivenEntry], all: &[StartingState]) -> bo
     witness.is_none_or(|it| it.log.starts_with(entries))
 }
 
-/// An entry is committed by one at or after it, which a majority has, and which every leader of a later term had too.
+/// The shortest log whose last entry can have committed a voter's commit index: a majority has it, and every leader of a
+/// later term had it too.
+fn committing<'a>(own: &StartingState, all: &'a [StartingState]) -> Option<&'a [GivenEntry]> {
+    let prefix = own.log.get(..usize::try_from(own.commit).ok()?)?;
+    let logs = all.iter().map(|it| &it.log).filter(|it| it.starts_with(prefix));
+    let longer = logs.flat_map(|log| (prefix.len()..=log.len()).map(|end| &log[..end]));
+    let is_safe = |log: &&[GivenEntry]| {
+        is_majority(holders(log, all), all.len()) && rival(log, all).is_none()
+    };
+    longer.filter(is_safe).min_by_key(|it| it.len())
+}
+
+fn holders(log: &[GivenEntry], all: &[StartingState]) -> usize {
+    all.iter().filter(|it| it.log.starts_with(log)).count()
+}
+
+fn rival<'a>(log: &[GivenEntry], all: &'a [StartingState]) -> Option<&'a StartingState> {
+    all.iter().find(|it| last(&it.log).0 > last(log).0 && !it.log.starts_with(log))
+}
+
 fn commit(own: &StartingState, all: &[StartingState]) -> Option<String> {
     let (index, entries) = (own.commit, own.log.len());
     let Some(prefix) = usize::try_from(index).ok().and_then(|it| own.log.get(..it)) else {
@@ -142,23 +228,17 @@ fn commit(own: &StartingState, all: &[StartingState]) -> Option<String> {
             "it cannot have committed entry {index}, because its log ends at {entries}"
         ));
     };
-    let holders = |log: &[GivenEntry]| all.iter().filter(|it| it.log.starts_with(log)).count();
-    let rival = |log: &[GivenEntry]| {
-        all.iter().find(|it| last(&it.log).0 > last(log).0 && !it.log.starts_with(log))
-    };
-    let is_safe = |log: &[GivenEntry]| is_majority(holders(log), all.len()) && rival(log).is_none();
-    let mut logs = all.iter().map(|it| &it.log).filter(|it| it.starts_with(prefix));
-    if logs.any(|log| (prefix.len()..=log.len()).any(|end| is_safe(&log[..end]))) {
+    if committing(own, all).is_some() {
         return None;
     }
-    Some(match rival(prefix).filter(|_| is_majority(holders(prefix), all.len())) {
+    Some(match rival(prefix, all).filter(|_| is_majority(holders(prefix, all), all.len())) {
         Some(rival) => format!(
             "Leader Completeness: entry {index} cannot be committed, because {} has a later term without it",
             rival.node
         ),
         None => format!(
             "a committed entry is on a majority, but only {} of {} have entry {index}",
-            holders(prefix),
+            holders(prefix, all),
             all.len()
         ),
     })
@@ -169,14 +249,4 @@ fn before<'a>(
     all: &'a [StartingState],
 ) -> impl Iterator<Item = &'a StartingState> {
     all.iter().take(usize::from(own.node.0) - 1)
-}
-
-/// The entries from the terms before `term`.
-fn older(log: &[GivenEntry], term: u64) -> &[GivenEntry] {
-    &log[..log.partition_point(|it| it.term < term)]
-}
-
-/// The term and the index of the last entry. The greater pair is the newer log.
-fn last(log: &[GivenEntry]) -> (u64, usize) {
-    (log.last().map_or(0, |it| it.term), log.len())
 }

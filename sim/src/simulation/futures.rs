@@ -29,8 +29,8 @@ pub struct Futures<'a> {
     pub(crate) missed: usize,
     /// Whether throughput and latency are those of the next seconds, and not of the last one.
     pub(crate) measures: bool,
-    /// Whether a search goes on after its first success, for a shorter run.
-    pub(crate) shortens: bool,
+    /// Whether a search must find a short run that shows its yes.
+    pub(crate) shows: bool,
 }
 
 /// A trial that has not run yet.
@@ -53,15 +53,7 @@ impl<'a> Futures<'a> {
     /// Runs no trial.
     #[must_use]
     pub fn with_outcomes(now: &'a Simulation, known: Vec<(String, Outcome)>) -> Self {
-        Self {
-            now,
-            known,
-            replays: false,
-            wanted: None,
-            missed: 0,
-            measures: false,
-            shortens: false,
-        }
+        Self { now, known, replays: false, wanted: None, missed: 0, measures: false, shows: false }
     }
 
     /// The trial to run next.
@@ -86,7 +78,7 @@ impl<'a> Futures<'a> {
         }
         // A scenario only adds words, and its file would have to be read again.
         let mut copy = Simulation::at_start(&self.now.options().clone().with_scenario(""));
-        copy.repeat(&self.now.commands_to_now(), &mut |_, _| {});
+        copy.repeat(&self.now.commands_to_now());
         self.known.push((name, trial(&mut copy)));
         self.known[self.known.len() - 1].1.clone()
     }
@@ -109,13 +101,12 @@ impl<'a> Futures<'a> {
             Query::Latency(site) => figure(self.now.latency_ns(site)),
             Query::Healthy => self.health(),
             Query::NoOutage => self.outages(),
-            Query::WasDown(node, ns) => self.downtime(node, ns),
             Query::SurvivesCrash(node) => self.crash(&node.to_string(), &[node]),
             Query::SurvivesSiteLoss(site) => {
                 self.crash(&format!("site {site}"), &self.now.options().nodes_in_site(site))
             }
-            Query::CanWin(node) => self.can_win(node),
-            Query::CanLose(index, term) => self.can_lose(index, term),
+            Query::CanWin { node, restarts } => self.can_win(node, restarts),
+            Query::CanLose { index, term } => self.can_lose(index, term, facts),
         }
     }
 }
@@ -127,7 +118,7 @@ impl Simulation {
     }
 
     pub(crate) fn facts(&self) -> Facts {
-        self.narrator.facts_now(&self.cluster, &self.observer.history)
+        Facts::read(&self.cluster, &self.observer.history, &self.history)
     }
 
     /// The commands so far, and a mark at this moment.
@@ -138,20 +129,23 @@ impl Simulation {
     }
 
     /// Gives commands at their times, even if this run has gone another way than theirs. The last one only marks the end.
-    /// `before` gets the run just before each, and whether the previous command was accepted.
-    pub(crate) fn repeat(&mut self, all: &[TimedCommand], before: &mut dyn FnMut(&Self, bool)) {
-        let mut was_accepted = true;
-        for (at, TimedCommand { fired, time_ns, command }) in all.iter().enumerate() {
-            let time = Time::from_nanos(*time_ns).max(self.time());
-            while (self.time() < time || self.moment().fired < *fired) && self.fire(time).is_some()
-            {
-            }
-            before(self, was_accepted);
-            was_accepted = at + 1 == all.len() || self.submit(command.clone()).is_ok();
+    /// Returns whether all were accepted.
+    pub(crate) fn repeat(&mut self, all: &[TimedCommand]) -> bool {
+        let mut are_accepted = true;
+        for (at, timed) in all.iter().enumerate() {
+            self.advance_to(timed);
+            are_accepted &= at + 1 == all.len() || self.submit(timed.command.clone()).is_ok();
         }
+        are_accepted
     }
 
-    pub(super) fn wait(&mut self, duration_ns: u64) {
+    /// Goes on to the moment of a command.
+    pub(crate) fn advance_to(&mut self, &TimedCommand { fired, time_ns, .. }: &TimedCommand) {
+        let time = Time::from_nanos(time_ns).max(self.time());
+        while (self.time() < time || self.moment().fired < fired) && self.fire(time).is_some() {}
+    }
+
+    pub(crate) fn wait(&mut self, duration_ns: u64) {
         self.advance(Duration::from_nanos(duration_ns), Budget::UNBOUNDED);
     }
 

@@ -3,7 +3,8 @@
 use super::Simulation;
 use crate::options::{Given, GivenEntry};
 use crate::stage::voted_for;
-use shardscope_core::id::ReplicaAddress;
+use shardscope_core::id::{ReplicaAddress, ShardId};
+use shardscope_core::key::Key;
 use shardscope_core::operation::Change;
 use shardscope_core::order::Order;
 use shardscope_core::raft::entry::{Proposal, Write};
@@ -20,6 +21,27 @@ impl Simulation {
     /// `# shard_b, after entry 5`.
     #[must_use]
     pub fn logs(&self) -> Vec<String> {
+        let all = self.stored_states();
+        let is_sharded = all.iter().any(|it| it.0 != all[0].0);
+        let line = |(shard, purged, given): &(ShardId, u64, Given)| match purged {
+            0 if !is_sharded => given.to_string(),
+            purged => format!("{given} # {shard}, after entry {purged}"),
+        };
+        all.iter().map(line).collect()
+    }
+
+    /// The keys and values that the log of each replica writes. A retry counts once.
+    pub(crate) fn logged_writes(&self) -> Vec<Vec<(Key, u64)>> {
+        let writes = |(.., given): (ShardId, u64, Given)| {
+            let mut writes: Vec<_> = given.log.iter().filter_map(|it| it.write).collect();
+            writes.dedup();
+            writes
+        };
+        self.stored_states().into_iter().map(writes).collect()
+    }
+
+    /// For each replica, its shard, the number of entries that a snapshot has replaced, and the rest of its state.
+    fn stored_states(&self) -> Vec<(ShardId, u64, Given)> {
         let nodes = self.cluster.nodes.iter();
         let mut all: Vec<_> = nodes
             .flat_map(|node| {
@@ -27,8 +49,7 @@ impl Simulation {
             })
             .collect();
         all.order_by_key(|(it, _)| it.shard);
-        let is_sharded = all.iter().any(|(it, _)| it.shard != all[0].0.shard);
-        let mut lines = Vec::new();
+        let mut states = Vec::new();
         for (address @ ReplicaAddress { node, shard, replica }, disk) in all {
             let log = LogStore::new(disk.clone(), replica);
             let raft = stored_status(address, disk).raft;
@@ -39,12 +60,9 @@ impl Simulation {
                 vote: voted_for(node, replica, &self.cluster),
                 commit: raft.map_or(0, |it| it.committed),
             };
-            lines.push(match log.purged() {
-                0 if !is_sharded => given.to_string(),
-                purged => format!("{given} # {shard}, after entry {purged}"),
-            });
+            states.push((shard, log.purged(), given));
         }
-        lines
+        states
     }
 }
 

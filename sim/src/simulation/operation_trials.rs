@@ -2,7 +2,6 @@
 
 use super::Simulation;
 use super::futures::{Futures, Outcome};
-use crate::command::Command;
 use crate::lesson::Finding;
 use crate::view::{Fault, Interruption};
 use shardscope_core::id::NodeId;
@@ -16,7 +15,8 @@ const POLL_INTERVAL_NS: u64 = SECOND_NS / 10;
 const EFFECT_NS: u64 = SECOND_NS / 2;
 
 impl Futures<'_> {
-    /// The mean throughput of three seconds, and the middle one of their median latencies, in one site or in all.
+    /// The mean throughput of three seconds, and the middle one of their median latencies, in one site or in all. That
+    /// is 0 if two of the seconds have no answer.
     pub(super) fn measure(&mut self, site: Option<u16>) -> Outcome {
         let trial = move |run: &mut Simulation| {
             run.settle();
@@ -24,9 +24,10 @@ impl Futures<'_> {
             let [a, b, c] = [(); 3].map(|()| {
                 run.wait(SECOND_NS);
                 requests += u64::from(run.outcome_view().operations_per_second);
-                Some(run.latency_ns(site)).filter(|it| *it > 0).unwrap_or(SECOND_NS)
+                Some(run.latency_ns(site)).filter(|it| *it > 0).unwrap_or(u64::MAX)
             });
-            (String::new(), requests / 3, c.clamp(a.min(b), a.max(b)))
+            let latency_ns = Some(c.clamp(a.min(b), a.max(b))).filter(|it| *it < u64::MAX);
+            (String::new(), requests / 3, latency_ns.unwrap_or(0))
         };
         self.trial(format!("measure {}", site.unwrap_or(0)), Box::new(trial))
     }
@@ -95,24 +96,6 @@ impl Futures<'_> {
         let text = format!("Keys {first}–{last} could not be written for {}.", span(lasted_ns));
         let past_ns = Some(from_ns + (lasted_ns / 2).clamp(1, EFFECT_NS));
         Finding { past_ns, ..Finding::new(false, text) }
-    }
-
-    pub(super) fn downtime(&self, node: NodeId, wanted_ns: u64) -> Finding {
-        let (mut crashed_ns, mut longest_ns) = (None, 0);
-        for timed in self.now.log.commands() {
-            if timed.command == (Command::Crash { node }) {
-                crashed_ns = Some(timed.time_ns);
-            } else if timed.command == (Command::Restart { node }) {
-                longest_ns = longest_ns.max(crashed_ns.take().map_or(0, |ns| timed.time_ns - ns));
-            }
-        }
-        let holds = longest_ns >= wanted_ns.max(1);
-        let text = match (crashed_ns, longest_ns) {
-            (Some(_), _) if !holds => format!("{node} is still down."),
-            (_, 0) => format!("{node} has not been down."),
-            _ => format!("{node} was down for {}.", span(longest_ns)),
-        };
-        Finding::new(holds, text)
     }
 }
 

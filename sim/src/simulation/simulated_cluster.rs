@@ -14,7 +14,7 @@ use super::operations::describe_completion;
 use super::{Futures, Simulation, observe};
 use crate::command::Command;
 use crate::error::{CommandError, Error, ScriptError};
-use crate::lesson::{self, Known, Lesson};
+use crate::lesson::{Claim, Known, Lesson, Truth};
 use crate::observer::Violation;
 use crate::options::Options;
 use crate::scenario::Scenario;
@@ -63,7 +63,7 @@ impl RunOptions for Options {
     }
 
     fn check_claim(&self, claim: &str) -> Result<(), String> {
-        lesson::check(claim, self, Known::NOTHING)
+        Claim::parse(claim, self, Known::NOTHING).map(drop)
     }
 
     fn scenario(&self) -> Option<ScenarioView> {
@@ -88,8 +88,8 @@ impl SimulatedCluster for Simulation {
     }
 
     fn fire(&mut self, limit: Time) -> Option<Time> {
-        let Self { cluster, observer, phases, narrator, log, listener } = self;
-        log.fire(limit, || observe(cluster, observer, phases, narrator, listener.as_ref()))
+        let Self { cluster, observer, history, phases, narrator, log, listener } = self;
+        log.fire(limit, || observe(cluster, observer, history, phases, narrator, listener.as_ref()))
     }
 
     fn log(&self) -> &RunLog {
@@ -156,11 +156,17 @@ impl SimulatedCluster for Simulation {
 
     fn expect(&self, claim: &str) -> Result<(), String> {
         let found = Futures::by_replays(self).judge(claim)?;
-        let text = found.text.trim_end_matches('.');
-        found
-            .holds
-            .then_some(())
-            .ok_or_else(|| format!("\"{claim}\" is false at {}. {text}", self.time()))
+        let verdict = match found.truth {
+            Truth::True => return Ok(()),
+            Truth::False => "false",
+            Truth::Undecided => "undecided",
+        };
+        let reason = found.reason();
+        Err(format!(
+            "\"{claim}\" is {verdict} at {}. {}",
+            self.time(),
+            reason.trim_end_matches('.')
+        ))
     }
 
     fn end_script(&mut self) {

@@ -148,18 +148,6 @@ impl Calls {
 }
 
 impl Call {
-    /// Whether the receiver has accepted the entries or granted its vote; `None` before its reply.
-    pub(crate) fn is_accepted(&self) -> Option<bool> {
-        match &self.reply.as_ref()?.1 {
-            RaftReply::Append(response) => Some(matches!(
-                response,
-                AppendEntriesResponse::Success | AppendEntriesResponse::PartialSuccess(_)
-            )),
-            RaftReply::Vote { response, .. } => Some(response.vote_granted),
-            _ => None,
-        }
-    }
-
     pub(crate) fn mismatch(&self) -> Option<Mismatch> {
         let (Rpc::Append(append), Some((_, RaftReply::Append(AppendEntriesResponse::Conflict)))) =
             (&self.request.rpc, &self.reply)

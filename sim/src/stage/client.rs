@@ -5,11 +5,12 @@ use serde::Serialize;
 use super::Wordings;
 use super::entries::request_number;
 use crate::checker::display_value;
+use crate::run_history::{StaleRead, written_value};
 use crate::view::{OUTAGE_MIN_NS, View};
 use shardscope_core::event::OperationOutcome;
 use shardscope_core::id::{ClientId, NodeId, ShardId};
 use shardscope_core::key::Key;
-use shardscope_core::operation::{Answer, Change, Operation, WriteAnswer};
+use shardscope_core::operation::{Answer, Operation, WriteAnswer};
 use shardscope_core::runtime::Time;
 use shardscope_engine::words::list;
 use shardscope_runtime::time_text::span;
@@ -62,8 +63,7 @@ pub(crate) struct Exchange {
     /// `None` while the client waits.
     pub(crate) outcome: Option<OperationOutcome>,
     pub(crate) answer: Option<Answer>,
-    /// For a stale read, the value that had replaced its answer.
-    pub(crate) missed_value: Option<u64>,
+    pub(crate) stale_read: Option<StaleRead>,
     /// Its number among the client's operations, once it has begun.
     pub(crate) serial: Option<u64>,
     /// The last replica that it reached.
@@ -85,7 +85,7 @@ impl Exchange {
             operation,
             outcome: None,
             answer: None,
-            missed_value: None,
+            stale_read: None,
             serial: None,
             reached: None,
             entry: None,
@@ -97,12 +97,7 @@ impl Exchange {
 
     /// The value that the request writes.
     pub(crate) fn value(&self) -> Option<u64> {
-        match self.operation {
-            Operation::Write(Change::Put { value } | Change::CompareAndSet { value, .. }) => {
-                Some(value)
-            }
-            _ => None,
-        }
+        written_value(self.operation)
     }
 
     /// Such as `#2 write key 3 = 20`.
@@ -116,30 +111,11 @@ impl Exchange {
         format!("{number}{} key {}{value}", self.operation.verb(), self.key)
     }
 
-    /// What has become of it, in a sentence.
-    pub(crate) fn describe(&self) -> String {
-        let (key, value) =
-            (self.key, self.value().map(|it| format!(" of {it}")).unwrap_or_default());
-        match (self.answer, self.missed_value) {
-            (Some(Answer::Value(old)), Some(new)) => {
-                let old = display_value(old);
-                format!(
-                    "The client has read {old} from key {key}, although it was told that {new} is written."
-                )
-            }
-            (Some(Answer::Value(found)), None) => {
-                format!("The client has read {} from key {key}.", display_value(found))
-            }
-            (Some(_), _) => format!("The client's {}{value} is done.", self.operation.verb()),
-            (None, _) => format!("The client's {}{value} has no answer.", self.operation.verb()),
-        }
-    }
-
     fn line(&self, view: &View) -> RequestLine {
         let waited_ns = view.time_ns - self.since.as_nanos();
-        let (result, is_bad) = match (self.answer, self.missed_value) {
-            (Some(Answer::Value(old)), Some(new)) => {
-                (format!("{}, not {new}", display_value(old)), true)
+        let (result, is_bad) = match (self.answer, self.stale_read) {
+            (Some(Answer::Value(old)), Some(read)) => {
+                (format!("{}, not {}", display_value(old), display_value(read.missed)), true)
             }
             (Some(Answer::Value(value)), None) => (display_value(value), false),
             (Some(Answer::Written(WriteAnswer::Unequal { .. })), _) => ("refused".into(), false),

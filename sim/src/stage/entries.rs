@@ -48,17 +48,6 @@ pub(crate) fn log_of(node: NodeId, shard: ShardId, cluster: &Cluster) -> Option<
     Some(LogStore::new(cluster.node(node).ok()?.disk().clone(), replica))
 }
 
-/// Whether a crash would take the entry at this index from a replica.
-pub(crate) fn has_unflushed_entry(
-    node: NodeId,
-    replica: ReplicaId,
-    index: u64,
-    cluster: &Cluster,
-) -> bool {
-    read(cluster, node, replica, index)
-        .is_some_and(|it| !has_flushed_entry(node, replica, &it, cluster))
-}
-
 /// Whether a replica would still have this entry after a crash.
 pub(crate) fn has_flushed_entry(
     node: NodeId,

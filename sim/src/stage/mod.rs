@@ -12,7 +12,6 @@ mod paper;
 mod past;
 mod quorum;
 mod remarks;
-mod stored_log;
 mod votes;
 
 use serde::Serialize;
@@ -21,7 +20,7 @@ use crate::cluster::Cluster;
 use crate::view::{ReplicaView, RoleView, View};
 pub(crate) use calls::{Call, Mismatch};
 pub(crate) use client::{ClientHistory, Exchange};
-pub(crate) use entries::{SEARCHED_ENTRIES, Which, has_flushed_entry, has_unflushed_entry, log_of};
+pub(crate) use entries::{SEARCHED_ENTRIES, Which, has_flushed_entry, log_of};
 use log::LogRows;
 use messages::Carrier;
 pub(crate) use messages::{LostMessage, lost_messages};
@@ -34,7 +33,6 @@ use shardscope_core::id::{ClientId, NodeId, ShardId};
 use shardscope_core::key::Key;
 use shardscope_core::raft::types::Entry;
 use shardscope_core::traffic::Endpoint;
-pub use stored_log::StoredLog;
 pub(crate) use votes::{NoVote, voted_for};
 
 /// The details that the stage adds for one sentence.

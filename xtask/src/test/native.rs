@@ -53,7 +53,7 @@ const OLD_COMMITS: [&str; 2] = ["9a94c08", RELEASE];
 /// The names of the tests that need that server contain this.
 const UPGRADE_TESTS: &str = "upgrade::";
 /// The names of the slowest tests contain one of these. They run only at night.
-const LONGEST_TESTS: [&str; 18] = [
+const LONGEST_TESTS: [&str; 21] = [
     "every_subset_of_folders",
     "ten_million_keys",
     "the_oldest_dependencies_are_enough",
@@ -72,6 +72,9 @@ const LONGEST_TESTS: [&str; 18] = [
     "two_hundred_idle_shards",
     "a_cause_long_before_its_effect",
     "many_random_runs_by_hand",
+    "events_of_a_thousand_runs",
+    "three_entries_and_three_terms",
+    "any_crash_in_any_phase",
 ];
 /// The names of the tests that write a file if `UPDATE_GOLDEN` is set contain this.
 const GOLDEN_TESTS: &str = "_up_to_date";

@@ -33,8 +33,11 @@ pub(super) fn print(text: &str, seed: u64) -> Result<(), String> {
         }
         let Some(question) = question else { continue };
         println!("{:12}  ? {}", "", question.text);
-        for (answer, is_right, _) in &question.answers {
-            println!("{:12}    {} {answer}", "", if *is_right { "✓" } else { "✗" });
+        for (at, (answer, is_right, _)) in question.answers.iter().enumerate() {
+            match question.undecided.iter().find(|it| it.0 == at) {
+                Some((_, why)) => println!("{:12}    ? {answer} (undecided: {why})", ""),
+                None => println!("{:12}    {} {answer}", "", if *is_right { "✓" } else { "✗" }),
+            }
         }
     }
     if !article.mistake.is_empty() {

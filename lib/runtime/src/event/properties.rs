@@ -153,7 +153,7 @@ impl EventKind {
     }
 }
 
-/// Implements `EventKind::NAMES` and `EventKind::name`.
+/// Implements `EventKind::NAMES`, `EventKind::name` and `EventKind::position`.
 macro_rules! names {
     ($($kind:ident: $name:literal,)+) => {
         impl EventKind {
@@ -165,6 +165,18 @@ macro_rules! names {
             pub fn name(&self) -> &'static str {
                 match self {
                     $(Self::$kind { .. } => $name,)+
+                }
+            }
+
+            /// The position of its name in [`NAMES`](Self::NAMES).
+            #[doc(hidden)]
+            #[must_use]
+            pub fn position(&self) -> usize {
+                enum Position {
+                    $($kind,)+
+                }
+                match self {
+                    $(Self::$kind { .. } => Position::$kind as usize,)+
                 }
             }
         }

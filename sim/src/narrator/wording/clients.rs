@@ -79,23 +79,24 @@ fn task(&Exchange { key, operation, .. }: &Exchange) -> String {
 fn answer(reply: &Exchange) -> Sentence {
     let Exchange { client: ClientId(client), key, operation, took_ns, .. } = *reply;
     let (request, took) = (task(reply), span(took_ns));
-    if let (Some(Answer::Value(Some(old))), Some(new)) = (reply.answer, reply.missed_value) {
-        return Sentence::new(
-            Topic::StaleRead,
-            format!(
-                "Client {client} reads key {key}, and gets **the old value**: {old}, not {new}."
+    if let (Some(Answer::Value(found)), Some(read)) = (reply.answer, reply.stale_read) {
+        let (old, new) = (display_value(found), display_value(read.missed));
+        return match found {
+            Some(_) => Sentence::new(
+                Topic::StaleRead,
+                format!(
+                    "Client {client} reads key {key}, and gets **the old value**: {old}, not {new}."
+                ),
+                "The value was overwritten before the read began, and the writer was told so.",
             ),
-            "The value was overwritten before the read began, and the client was told so.",
-        );
-    }
-    if let Some(new) = reply.missed_value {
-        return Sentence::new(
-            Topic::Answer,
-            format!(
-                "Client {client} is told that key {key} is **empty**, although it wrote {new}."
+            None => Sentence::new(
+                Topic::Answer,
+                format!(
+                    "Client {client} is told that key {key} is **empty**, although {new} was written."
+                ),
+                "That write was done before the read began, and nothing has deleted the key.",
             ),
-            "That write was done before the read began, and nothing has deleted the key.",
-        );
+        };
     }
     let holds = |value: Option<u64>| match value.map(Client::author_of) {
         None => "has **no value**".into(),

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use shardscope_runtime::runtime::{Runtime, WakeOrder};
 use shardscope_sim::view::RoleView;
-use shardscope_sim::{Check, Futures, Options, Script, ScriptFile, Simulation, Verdict};
+use shardscope_sim::{Check, Futures, Options, Script, ScriptFile, Simulation, Truth, Verdict};
 
 use crate::paper_model::Model;
 
@@ -20,6 +20,11 @@ fn run(text: &str) -> Simulation {
 
 fn ask(run: &Simulation, claim: &str) -> Check {
     Verdict::of_claims(&[claim], &mut Futures::by_replays(run)).expect(claim).checks.remove(0)
+}
+
+/// `None` if the claim is undecided.
+fn holds(answer: &Check) -> Option<bool> {
+    (answer.truth != Some(Truth::Undecided)).then(|| answer.holds())
 }
 
 /// The terms in the log of a node, if it leads after the script that an answer has.
@@ -39,7 +44,7 @@ fn compare(model: &Model) -> [u32; 3] {
     for (at, node) in (1..=model.servers.len() as u16).enumerate() {
         let (answer, can_win) =
             (ask(&now, &format!("n{node} can win")), model.after_win(at).is_some());
-        assert_eq!(answer.holds, Some(can_win), "n{node}: {}\n{start}", answer.text);
+        assert_eq!(holds(&answer), Some(can_win), "n{node}: {}\n{start}", answer.text);
         assert!(!can_win || log_of_winner(&start, &answer).0 == node, "n{node}:\n{start}");
         counts[usize::from(can_win)] += 1;
     }
@@ -48,7 +53,7 @@ fn compare(model: &Model) -> [u32; 3] {
         let answer = ask(&now, &format!("entry {index} of term {term} can be lost"));
         let elections = model.elections_to_lose(index, term);
         assert_eq!(
-            answer.holds,
+            holds(&answer),
             Some(elections.is_some()),
             "{elections:?}: {}\n{start}",
             answer.text
@@ -99,12 +104,12 @@ fn a_search_begins_at_any_moment() {
                  after 10 ms write 3 10\nafter 50 ms pause n3\nhold_disk n4";
     let now = run(start);
     for node in 1..=5 {
-        let answer = ask(&now, &format!("n{node} can win"));
-        assert_eq!((answer.holds, log_of_winner(start, &answer).0), (Some(true), node));
+        let answer = ask(&now, &format!("n{node} can win after restarts"));
+        assert_eq!((holds(&answer), log_of_winner(start, &answer).0), (Some(true), node));
     }
     let lost = ask(&now, "entry 2 of n1 can be lost");
     assert_eq!(log_of_winner(start, &lost).1[..2], [1, 2]);
-    assert_eq!(ask(&now, "entry 1 of n1 can be lost").holds, Some(false));
+    assert_eq!(holds(&ask(&now, "entry 1 of n1 can be lost")), Some(false));
 }
 
 #[test]
@@ -138,19 +143,21 @@ fn after_random_faults_the_nodes_can_win_that_the_model_names() {
         let logs: Vec<_> =
             now.small_cluster_logs().expect("it is small").into_iter().map(|it| it.terms).collect();
         for at in 0..5 {
-            let answer = ask(&now, &format!("n{} can win", at + 1));
+            let answer = ask(&now, &format!("n{} can win after restarts", at + 1));
             let can_win = Model::of_logs(&logs).after_win(at).is_some();
-            assert_eq!(answer.holds, Some(can_win), "seed {seed}: {logs:?} {}", answer.text);
+            assert_eq!(holds(&answer), Some(can_win), "seed {seed}: {logs:?} {}", answer.text);
         }
     }
 }
 
 #[test]
-fn a_no_says_what_was_tried_and_a_yes_has_no_needless_move() {
+fn a_no_says_why_and_a_yes_has_no_needless_move() {
     let start =
         "option nodes = 3\nafter 100 ms isolate n3\nwrite 3 10\nafter 100 ms heal\nhold_timers";
     let now = run(start);
-    assert!(ask(&now, "n3 can win").text.starts_with("n3 won in none of 3 runs"));
+    let Check { text, assumed, .. } = ask(&now, "n3 can win");
+    assert_eq!(text, "n3 gets no majority: n1 and n2 have newer logs.");
+    assert_eq!(assumed, "This assumes that n1 sends no more entries.");
     let script = ask(&now, "n2 can win").script;
     let moves: Vec<_> = script.lines().filter(|it| !it.starts_with("wait")).collect();
     assert_eq!(moves, ["isolate n1", "elect shard_a n2"]);
@@ -165,5 +172,5 @@ fn a_node_with_a_slow_disk_can_win() {
 #[test]
 fn a_crash_loses_an_entry_that_is_not_flushed() {
     let start = "option nodes = 3\nafter 100 ms hold_disk n2\nhold_disk n3\nwrite 3 10\nwait 50 ms";
-    assert_eq!(ask(&run(start), "entry 2 of n3 can be lost").holds, Some(true));
+    assert_eq!(holds(&ask(&run(start), "entry 2 of n3 can be lost")), Some(true));
 }

@@ -1,6 +1,9 @@
-//! Judges a reader's moves against the goal of a lesson's file, and repeats them in another run.
+//! Judges a reader's moves against the goal of a lesson's file.
 //!
 //! The reader's turn begins at the last stop of a run. A *move* is a command after that, or the commands of one click.
+
+mod moves;
+mod with_rule;
 
 use std::time::Duration;
 
@@ -8,18 +11,19 @@ use serde::Serialize;
 
 use crate::command::Command;
 use crate::error::{Error, ScriptError};
-use crate::lesson::Goal;
+use crate::lesson::{Finding, Goal, Truth};
 use crate::options::Options;
 use crate::scenario::Scenario;
 use crate::script::Script;
 use crate::simulation::{Futures, Simulation};
+use moves::moves_in;
+pub(crate) use moves::moves_of;
 use shardscope_engine::cluster::TimedCommand;
+pub use with_rule::WithRule;
 
 /// Longer attempts would make marking slow.
 const TURN_MAX_NS: u64 = 300_000_000_000;
 const COMMANDS_MAX: usize = 500;
-/// With the rule, the last request may take longer than it did without.
-const ANSWER_NS: u64 = 3_000_000_000;
 /// No script of a lesson waits this long for an event.
 pub(crate) const WAIT_MAX: Duration = Duration::from_secs(30);
 
@@ -33,6 +37,10 @@ pub struct Verdict {
     pub checks: Vec<Check>,
     /// The limit of the exercise that the attempt breaks; empty if there is none.
     pub problem: String,
+    /// What the exercise says if the attempt has gone wrong for good; otherwise empty.
+    pub dead_end: String,
+    /// Whether the outcome of a trial is missing.
+    pub needs_trial: bool,
     /// Whether all goals are met within the limits.
     pub is_solved: bool,
     /// The reader's moves, in words.
@@ -47,28 +55,16 @@ pub struct Verdict {
 #[serde(rename_all = "camelCase")]
 #[non_exhaustive]
 pub struct Check {
-    /// Whether it holds; `None` while the outcome of a trial is missing.
-    pub holds: Option<bool>,
+    /// `None` while the outcome of a trial is missing.
+    pub truth: Option<Truth>,
     /// What is the case.
     pub text: String,
+    /// What a search has assumed; may be empty.
+    pub assumed: String,
     /// A script that shows this, from this moment on; may be empty.
     pub script: String,
     /// An earlier moment that shows it.
     pub past_ns: Option<u64>,
-}
-
-/// The moves of a reader, repeated with the rule that their exercise lacks.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-#[cfg_attr(feature = "types", derive(ts_rs::TS))]
-#[serde(rename_all = "camelCase")]
-#[non_exhaustive]
-pub struct WithRule {
-    /// That run.
-    pub recording: String,
-    /// The moment at which the first move has had another effect, or else the end.
-    pub at_ns: u64,
-    /// What is different then.
-    pub text: String,
 }
 
 impl Verdict {
@@ -77,16 +73,9 @@ impl Verdict {
     /// # Errors
     /// Says how to write a claim.
     pub fn of_claims(claims: &[&str], futures: &mut Futures<'_>) -> Result<Self, String> {
-        futures.shortens = true;
-        let mut checks = Vec::new();
-        for claim in claims {
-            let missed = futures.missed;
-            let found = futures.judge(claim)?;
-            let holds = (futures.missed == missed).then_some(found.holds);
-            let text = if holds.is_some() { found.text } else { String::new() };
-            checks.push(Check { holds, text, script: found.script, past_ns: found.past_ns });
-        }
-        Ok(Self { checks, ..Self::default() })
+        futures.shows = true;
+        let checks = claims.iter().map(|it| Check::of(it, futures)).collect::<Result<_, _>>()?;
+        Ok(Self { checks, needs_trial: futures.missed > 0, ..Self::default() })
     }
 
     /// Judges the goals of a run at this moment.
@@ -99,7 +88,7 @@ impl Verdict {
         let claims: Vec<&str> = goal.items.iter().map(|it| it.claim.as_str()).collect();
         futures.measures = true;
         let checks = Self::of_claims(&claims, futures)?.checks;
-        let moves: Vec<String> = moves_in(&attempt).map(|at| attempt[at].command.label()).collect();
+        let moves: Vec<String> = moves_in(&attempt).into_iter().map(|it| it.label).collect();
         let problem = match goal.moves_max {
             Some(most) if moves.len() as u64 > most => {
                 format!("You have made {} moves, and the limit is {most}.", moves.len())
@@ -109,16 +98,48 @@ impl Verdict {
                 .err()
                 .unwrap_or_default(),
         };
-        let is_solved = problem.is_empty() && checks.iter().all(|it| it.holds == Some(true));
+        let is_solved = problem.is_empty() && checks.iter().all(Check::holds);
+        futures.shows = false;
+        let mut dead_end = String::new();
+        for item in goal.dead_ends.iter().filter(|_| !is_solved) {
+            if dead_end.is_empty() && Check::of(&item.claim, futures)?.holds() {
+                dead_end.clone_from(&item.text);
+            }
+        }
         let attempt = serde_json::to_string(&attempt).expect("plain data");
-        Ok(Self { checks, problem, is_solved, moves, attempt })
+        Ok(Self {
+            checks,
+            problem,
+            dead_end,
+            needs_trial: futures.missed > 0,
+            is_solved,
+            moves,
+            attempt,
+        })
+    }
+
+    /// Why the goals are not met; `None` if they are.
+    #[must_use]
+    pub fn failure(&self) -> Option<String> {
+        let unmet = self.checks.iter().find(|it| !it.holds()).map(|it| it.text.clone());
+        Some(self.problem.clone()).filter(|it| !it.is_empty()).or(unmet)
     }
 }
 
-/// The position of the last command of each move.
-fn moves_in(attempt: &[TimedCommand]) -> impl Iterator<Item = usize> {
-    let is_last = |at: &usize| attempt.get(at + 1).is_none_or(|it| !it.continues(&attempt[*at]));
-    (0..attempt.len()).filter(|at| !attempt[*at].command.is_narration()).filter(is_last)
+impl Check {
+    fn of(claim: &str, futures: &mut Futures<'_>) -> Result<Self, String> {
+        let missed = futures.missed;
+        let Finding { truth, text, assumed, script, past_ns, .. } = futures.judge(claim)?;
+        let truth = (futures.missed == missed).then_some(truth);
+        let text = if truth.is_some() { text } else { String::new() };
+        Ok(Self { truth, text, assumed, script, past_ns })
+    }
+
+    /// Whether the claim is true.
+    #[must_use]
+    pub fn holds(&self) -> bool {
+        self.truth == Some(Truth::True)
+    }
 }
 
 fn check_attempt(goal: &Goal, attempt: &[TimedCommand], run: &Simulation) -> Result<(), String> {
@@ -202,44 +223,9 @@ impl Simulation {
             serde_json::from_str(attempt).map_err(|_| "The moves cannot be read.")?;
         let mut run = Self::at_turn(options).map_err(|it| it.to_string())?;
         check_attempt(run.goal()?, &attempt, &run)?;
-        let mut are_accepted = true;
-        run.repeat(&attempt, &mut |_, was_accepted| are_accepted &= was_accepted);
-        are_accepted.then_some(run).ok_or_else(|| "The cluster refuses one of the moves.".into())
-    }
-
-    /// Repeats the reader's moves so far without the run's planted bug.
-    ///
-    /// # Errors
-    /// Says that the reader's turn has not begun.
-    #[doc(hidden)]
-    pub fn with_rule(&self) -> Result<WithRule, String> {
-        self.goal()?;
-        let mut attempt = self.attempt();
-        attempt.last_mut().expect("it ends with a mark").time_ns += ANSWER_NS;
-        // What the client and the nodes know just before each command.
-        let effects = |plant| {
-            let mut run = Self::at_turn(&Options { plant, ..self.options().clone() })?;
-            let mut effects = Vec::new();
-            run.repeat(&attempt, &mut |run, was_accepted| {
-                let facts = run.facts();
-                let refusal = if was_accepted { "" } else { "The cluster refuses this move." };
-                effects.push([refusal.into(), facts.describe_request(), facts.describe_leaders()]);
-            });
-            Ok((run, effects))
-        };
-        let both = effects(None).and_then(|with| Ok((with, effects(self.options().plant)?.1)));
-        let ((run, with), without) = both.map_err(|it: Error| it.to_string())?;
-        let end = run.facts().describe_request();
-        let difference = (1..).zip(moves_in(&attempt)).find_map(|(number, at)| {
-            let (with, without) = with[at + 1].iter().zip(&without[at + 1]).find(|it| it.0 != it.1)?;
-            let label = attempt[at].command.label();
-            let without = if without.is_empty() { "The move is possible." } else { without };
-            let text = format!("Raft stops you at move {number}, “{label}”.\nWithout the rule: {without}\nWith it: {with}\nAfter all moves: {end}");
-            Some((attempt[at + 1].time_ns.saturating_sub(1).max(attempt[at].time_ns), text))
-        });
-        let same = "These moves have the same effect with the rule.";
-        let (at_ns, text) = difference.unwrap_or((run.time().as_nanos(), same.into()));
-        Ok(WithRule { recording: run.recording().to_text(), at_ns, text })
+        run.repeat(&attempt)
+            .then_some(run)
+            .ok_or_else(|| "The cluster refuses one of the moves.".into())
     }
 }
 
@@ -256,44 +242,22 @@ impl Scenario {
         Ok(Some(run))
     }
 
-    /// Checks that its solution meets the goals, and that they are not met from the start.
+    /// Checks that its solution meets the goals, and that the start is neither a solution nor a dead end.
     pub(crate) fn check_goal(&self, seed: u64) -> Result<(), Error> {
         let Some(goal) = self.goal() else { return Ok(()) };
         let mistake = |reason| Error::from(ScriptError { line: goal.line, reason });
         let judge =
             |run: &Simulation| Verdict::of_goals(&mut Futures::by_replays(run)).map_err(mistake);
-        if judge(&Simulation::at_turn(&self.options(seed))?)?.is_solved {
+        let start = judge(&Simulation::at_turn(&self.options(seed))?)?;
+        if start.is_solved {
             return Err(mistake("all goals are met before the first move".into()));
+        }
+        if !start.dead_end.is_empty() {
+            return Err(mistake("the claim of a dead end holds before the first move".into()));
         }
         let verdict = self.after_solution(seed)?.as_ref().map(judge).transpose()?;
         verdict
             .and_then(|it| it.failure())
             .map_or(Ok(()), |it| Err(mistake(format!("the solution fails. {it}"))))
     }
-}
-
-impl Verdict {
-    /// Why the goals are not met; `None` if they are.
-    #[must_use]
-    pub fn failure(&self) -> Option<String> {
-        let unmet = self.checks.iter().find(|it| it.holds != Some(true)).map(|it| it.text.clone());
-        Some(self.problem.clone()).filter(|it| !it.is_empty()).or(unmet)
-    }
-}
-
-/// The moves of a solution, in words.
-pub(crate) fn moves_of(solution: &str) -> Vec<String> {
-    let (mut attempt, mut time_ns) = (Vec::new(), 0);
-    for step in Script::parse(solution).unwrap_or_default().steps {
-        time_ns += step.after_ns + u64::from(step.at_ns.is_some() || step.when.is_some());
-        attempt.extend(step.command.map(|command| TimedCommand { fired: 0, time_ns, command }));
-    }
-    let words = |at: usize| match &attempt[at].command {
-        wall @ Command::Separate { groups, .. } => {
-            let sides: Vec<String> = groups.iter().map(|it| crate::lesson::names(it)).collect();
-            format!("{}: {}", wall.label(), sides.join(" | "))
-        }
-        other => other.label(),
-    };
-    moves_in(&attempt).map(words).collect()
 }

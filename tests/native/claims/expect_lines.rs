@@ -19,10 +19,10 @@ fn a_false_claim_fails_the_run_and_says_what_is_the_case() {
             "happened node_crashed, then won",
             "Not seen after that: won",
         ),
-        ("n2 can win", "n3 can win", "n3 won in none of"),
-        ("not entry 3 of n1 can be lost", "entry 3 of n1 can be lost", "n3 did not win"),
+        ("n2 can win", "n3 can win after restarts", "n1 and n2 have newer logs"),
+        ("not entry 3 of n1 can be lost", "entry 3 of n1 can be lost", "is committed"),
         ("survives the crash of n4", "survives any crash", "If n1 crashes, keys 1–200 stay"),
-        ("impossible n1 log 2 1", "impossible n1 log 1 2", "break no rule"),
+        ("impossible n1 log 2 1", "impossible n1 log 1 2", "Raft can reach"),
         ("at most 1 shard and at least 3 voters", "at least 4 voters", "voters is 3"),
         ("writable and no outage", "writable and healthy", "n3 is down"),
     ] {

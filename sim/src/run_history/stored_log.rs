@@ -4,10 +4,11 @@ use serde::Serialize;
 
 use crate::cluster::Cluster;
 use crate::phase::PhasePlan;
-use shardscope_core::id::NodeId;
+use shardscope_core::id::{NodeId, ReplicaId};
 use shardscope_core::node::Node;
 use shardscope_core::raft::log_store::LogStore;
 use shardscope_core::raft::rows;
+use shardscope_core::raft::types::NodeDisk;
 use shardscope_core::replica::stored_status;
 
 /// The log of one replica.
@@ -16,6 +17,8 @@ use shardscope_core::replica::stored_status;
 pub struct StoredLog {
     /// Its node.
     pub node: NodeId,
+    #[serde(skip)]
+    pub(crate) replica: ReplicaId,
     /// The number of entries that a snapshot has replaced.
     pub purged: u64,
     /// The terms of the entries after those.
@@ -32,27 +35,29 @@ impl StoredLog {
     }
 
     pub(crate) fn on(node: &Node) -> Option<Self> {
-        let mut replicas = rows::live(node.id(), node.disk()).into_iter();
+        Self::read(node, node.disk())
+    }
+
+    /// Reads the entries from `disk`, which is that of the node or a copy of it.
+    pub(crate) fn read(node: &Node, disk: &NodeDisk) -> Option<Self> {
+        let mut replicas = rows::live(node.id(), disk).into_iter();
         let address = replicas.find(|it| it.shard == PhasePlan::PARENT)?;
         let status = node.replica_status(address.shard).filter(|it| it.raft.is_some());
-        let status = status.unwrap_or_else(|| stored_status(address, node.disk()));
+        let status = status.unwrap_or_else(|| stored_status(address, disk));
         let mut members = status.descriptor.iter().flat_map(|it| &it.members);
-        let log = LogStore::new(node.disk().clone(), address.replica);
+        let log = LogStore::new(disk.clone(), address.replica);
         Some(Self {
             node: node.id(),
+            replica: address.replica,
             purged: log.purged(),
             terms: log.tail(usize::MAX, |it| it.log_id.leader_id.term),
-            commit: status.raft.map_or(0, |it| it.committed),
+            // A replica that starts has read its snapshot, but not its commit index yet.
+            commit: status.raft.map_or(0, |it| it.committed).max(log.purged()),
             votes: members.any(|it| it.voter && it.node == node.id()),
         })
     }
 
-    pub(crate) fn term_at(&self, index: u64) -> Option<u64> {
-        self.terms.get(usize::try_from(index.checked_sub(self.purged + 1)?).ok()?).copied()
-    }
-
-    /// Whether it has this entry. A snapshot counts for all that it has replaced.
-    pub(crate) fn has(&self, index: u64, term: u64) -> bool {
-        (1..=self.purged).contains(&index) || self.term_at(index) == Some(term)
+    pub(crate) fn last_index(&self) -> u64 {
+        self.purged + self.terms.len() as u64
     }
 }

@@ -1,15 +1,14 @@
-//! Searches the futures of a small cluster: who can win the next election, and can an entry be lost?
+//! Tries futures in copies of the run, so that a yes of the search comes with a script.
 //!
-//! Each trial first stops all leaders, so that the logs stay as they are, and repairs everything else. Then a candidate
+//! Each trial first stops all leaders, so that the logs stay as they are, and repairs links and disks. Then a candidate
 //! times out. It may need several timeouts, because OpenRaft's voters keep their term when they refuse, vote only in a
 //! later term than one that they were given, and wait for their leader's lease.
 
-use super::Simulation;
-use super::futures::{Futures, Outcome};
-use crate::lesson::{Finding, names};
+use super::paper::conflict;
 use crate::medium::Stall;
 use crate::phase::PhasePlan;
-use crate::stage::{StoredLog, has_unflushed_entry};
+use crate::run_history::StoredLog;
+use crate::simulation::{Futures, Outcome, Simulation};
 use shardscope_core::event::Role;
 use shardscope_core::id::NodeId;
 use shardscope_core::message::Message;
@@ -32,102 +31,23 @@ const START_MAX_MS: u64 = 5_000;
 
 /// One future.
 #[derive(Clone)]
-struct Plan {
+pub(super) struct Plan {
     /// The lines that come before the first election.
-    preparation: Vec<String>,
+    pub(super) preparation: Vec<String>,
     /// A leader that comes first, and only deletes the entries that conflict with its own log.
-    cleaner: Option<NodeId>,
-    candidate: NodeId,
+    pub(super) cleaner: Option<NodeId>,
+    pub(super) candidate: NodeId,
     /// The index and the term of the entry that must be lost.
-    entry: Option<(u64, u64)>,
+    pub(super) entry: Option<(u64, u64)>,
 }
 
 impl Futures<'_> {
-    pub(super) fn can_win(&mut self, candidate: NodeId) -> Finding {
-        let logs = match self.now.small_cluster_logs() {
-            Ok(logs) => logs,
-            Err(text) => return Finding::unknown(text),
-        };
-        let voters: Vec<NodeId> = logs.iter().filter(|it| it.votes).map(|it| it.node).collect();
-        if !voters.contains(&candidate) {
-            return Finding::new(false, format!("{candidate} is no voter."));
-        }
-        let all =
-            Plan { preparation: self.now.preparation(&[]), cleaner: None, candidate, entry: None };
-        let others: Vec<NodeId> = voters.iter().copied().filter(|it| *it != candidate).collect();
-        let halves =
-            (0..1_u32 << others.len()).filter(|it| it.count_ones() as usize == voters.len() / 2);
-        let with_wall = |reached: u32| {
-            let group = others.iter().enumerate().filter(|it| reached >> it.0 & 1 == 1);
-            let group: String = group.map(|it| format!(",{}", it.1)).collect();
-            let mut plan = all.clone();
-            plan.preparation.push(format!("separate groups={candidate}{group}"));
-            plan
-        };
-        let plans: Vec<Plan> = [all.clone()].into_iter().chain(halves.map(with_wall)).collect();
-        match self.search(&plans) {
-            Some((_, script)) => {
-                Finding { script, ..Finding::new(true, format!("{candidate} can win.")) }
-            }
-            None => {
-                let tried =
-                    format!("{} runs, in which it reached all voters or a majority", plans.len());
-                Finding::new(false, format!("{candidate} won in none of {tried}."))
-            }
-        }
-    }
-
-    pub(super) fn can_lose(&mut self, index: u64, term: u64) -> Finding {
-        let logs = match self.now.small_cluster_logs() {
-            Ok(logs) => logs,
-            Err(text) => return Finding::unknown(text),
-        };
-        let name = format!("Entry {index} of term {term}");
-        if !logs.iter().any(|it| it.has(index, term)) {
-            return Finding::unknown(format!("{name} is in no log."));
-        }
-        let (holders, mut others): (Vec<_>, Vec<_>) =
-            logs.iter().filter(|it| it.votes).partition(|it| it.has(index, term));
-        let unflushed = holders.iter().filter(|it| self.now.has_unflushed(it.node, index));
-        others.extend(unflushed.clone());
-        let preparation = self.now.preparation(&unflushed.map(|it| it.node).collect::<Vec<_>>());
-        let cleaners = holders.iter().filter(|one| holders.iter().any(|it| conflict(one, it)));
-        let mut plans = Vec::new();
-        for cleaner in [None].into_iter().chain(cleaners.map(|it| Some(it.node))) {
-            plans.extend(others.iter().map(|it| Plan {
-                preparation: preparation.clone(),
-                cleaner,
-                candidate: it.node,
-                entry: Some((index, term)),
-            }));
-        }
-        let tried = match plans.len() {
-            1 => "the only run".into(),
-            runs => format!("all {runs} runs"),
-        };
-        let text = match (self.search(&plans), plans.last()) {
-            (Some((winner, script)), _) => {
-                let text = format!("{name} can be lost: {winner} wins without it.");
-                return Finding { script, ..Finding::new(true, text) };
-            }
-            (None, None) => {
-                format!("{name} is on the disk of every voter, so every leader has it.")
-            }
-            (None, Some(last)) => format!(
-                "{name} has survived {tried}, with {}: {} did not win.",
-                if last.cleaner.is_some() { "up to two elections" } else { "one election" },
-                names(&others.iter().map(|it| it.node).collect::<Vec<_>>()),
-            ),
-        };
-        Finding::new(false, text)
-    }
-
     /// The winner and the script of a plan that succeeds.
-    fn search(&mut self, plans: &[Plan]) -> Option<(NodeId, String)> {
+    pub(super) fn search(&mut self, plans: &[Plan]) -> Option<(NodeId, String)> {
         let (plan, mut shortest) = plans.iter().find_map(|it| Some((it, self.try_plan(it)?)))?;
         let mut plan = plan.clone();
         // The first line holds the timers, and a wait is no move. Without one line, another can become needless.
-        let mut lines = if self.shortens { usize::MAX } else { 0 };
+        let mut lines = if self.shows { usize::MAX } else { 0 };
         while plan.preparation.len() < lines {
             lines = plan.preparation.len();
             for at in (1..lines).rev() {
@@ -170,28 +90,16 @@ impl Plan {
         }
         let Some((index, term)) = self.entry else { return true };
         // Once the winner has committed an entry of its term, every later leader has its log.
-        let has_committed = |it: &StoredLog| it.commit == it.purged + it.terms.len() as u64;
+        let has_committed = |it: &StoredLog| it.commit == it.last_index();
         let log = (0..REPAIR_WAITS_MAX).find_map(|_| {
             run.follow(&run.pause(10), script);
             run.stored_log(self.candidate).filter(has_committed)
         });
-        log.is_some_and(|it| !it.has(index, term))
+        log.is_some_and(|it| !run.has_entry(&it, index, term))
     }
 }
 
 impl Simulation {
-    /// The logs of a cluster whose futures can be searched.
-    ///
-    /// # Errors
-    /// Says that it has several shards, or a load.
-    #[doc(hidden)]
-    pub fn small_cluster_logs(&self) -> Result<Vec<StoredLog>, String> {
-        if self.narrator.has_load() || self.descriptors().len() > 1 {
-            return Err("The search needs a cluster with one shard and no load.".into());
-        }
-        Ok(StoredLog::all(&self.cluster))
-    }
-
     fn stored_log(&self, node: NodeId) -> Option<StoredLog> {
         StoredLog::on(self.cluster.node(node).ok()?)
     }
@@ -200,14 +108,13 @@ impl Simulation {
         Some(self.cluster.node(node).ok()?.replica_status(PhasePlan::PARENT)?.raft?.role)
     }
 
-    fn has_unflushed(&self, node: NodeId, index: u64) -> bool {
-        let replica = self.cluster.running_replica(node, PhasePlan::PARENT);
-        replica
-            .is_some_and(|it| has_unflushed_entry(node, it.address.replica, index, &self.cluster))
+    fn has_entry(&self, log: &StoredLog, index: u64, term: u64) -> bool {
+        self.history.entries.term_in(log, index) == Some(term)
     }
 
-    /// The lines that stop all leaders and campaigns, crash the nodes in `crashed`, and repair the rest.
-    fn preparation(&self, crashed: &[NodeId]) -> Vec<String> {
+    /// The lines that stop all leaders and campaigns, crash the nodes in `crashed`, and repair the rest. Only with
+    /// `restarts` does that include the nodes that are down.
+    pub(super) fn preparation(&self, crashed: &[NodeId], restarts: bool) -> Vec<String> {
         let cluster = &self.cluster;
         let mut lines = vec![String::from(if cluster.holds_timers() { "" } else { "hold_timers" })];
         let mut add = |verb: &str, is_it: &dyn Fn(&Node) -> bool| {
@@ -240,7 +147,10 @@ impl Simulation {
         lines.extend(slow.map(|it| format!("slow_disk {} flush_latency_ns={usual_ns}", it.id())));
         // A node that starts first asks the others about its disk.
         lines.push("heal".into());
-        let down = cluster.nodes.iter().filter(|it| it.status() == NodeStatus::Down || crashes(it));
+        let down = cluster
+            .nodes
+            .iter()
+            .filter(|it| restarts && it.status() == NodeStatus::Down || crashes(it));
         lines.extend(down.map(|it| format!("restart {}", it.id())).chain([LEASE.into()]));
         lines
     }
@@ -292,9 +202,13 @@ impl Simulation {
         if !self.elect(leader, script) {
             return false;
         }
-        for log in logs.iter().filter(|it| it.has(index, term)) {
+        logs.retain(|it| self.has_entry(it, index, term));
+        for log in logs {
             for _ in 0..PROBES_MAX {
-                if self.stored_log(log.node).is_some_and(|it| conflict(&own, &it)) {
+                if self
+                    .stored_log(log.node)
+                    .is_some_and(|it| conflict(&self.terms(&own), &self.terms(&it)).is_some())
+                {
                     self.follow(&format!("release_message append {leader} {}", log.node), script);
                     self.follow(&self.pause(2), script);
                 }
@@ -304,10 +218,4 @@ impl Simulation {
         self.prepare(&restart.map(|it| it.replace('#', &leader.to_string())), script);
         true
     }
-}
-
-/// Whether two logs have different entries at some index.
-fn conflict(one: &StoredLog, other: &StoredLog) -> bool {
-    let mut entries = (one.purged + 1..).zip(&one.terms);
-    entries.any(|(index, term)| other.term_at(index).is_some_and(|it| it != *term))
 }
