@@ -35,7 +35,7 @@ fn ending_after_crash(seed: u64, cut: u64, phase: u8, node: NodeId) -> String {
     }
     let name = format!("seed {seed}, cut {cut}, {node} in phase {phase}");
     reader.checker.check.assert_passed(15, &name);
-    assert!(reader.checker.endings > 0, "{name}: {:?}", reader.run().view().captions.last());
+    assert!(reader.checker.endings > 0, "{name}");
     check_sentences(&reader.run().recording(), 12).assert_passed(100, &name);
     reader.checker.told.iter().find(|it| it.topic == "won-back").expect(&name).text.clone()
 }

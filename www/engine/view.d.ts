@@ -247,7 +247,9 @@ export type ArticleQuestion = {
   /** The time of the stop that decides it. */
   decidedNs: number,
   /** The words of each answer, whether it is right, and why. */
-  answers: Array<[string, boolean, string]>, };
+  answers: Array<[string, boolean, string]>,
+  /** The position of each answer that the run cannot decide, and why. None of them is right. */
+  undecided: Array<[number, string]>, };
 
 export type ArticleSection = {
   /** The run that it belongs to. */
@@ -362,10 +364,12 @@ export type ChangedReplays = {
   count: number, };
 
 export type Check = {
-  /** Whether it holds; `None` while the outcome of a trial is missing. */
-  holds: boolean | null,
+  /** `None` while the outcome of a trial is missing. */
+  truth: Truth | null,
   /** What is the case. */
   text: string,
+  /** What a search has assumed; may be empty. */
+  assumed: string,
   /** A script that shows this, from this moment on; may be empty. */
   script: string,
   /** An earlier moment that shows it. */
@@ -1260,7 +1264,9 @@ export type Phase = {
   /** What the running phase waits for, in a sentence; empty if none is running. */
   waitingFor: string,
   /** The cost of each complete phase. */
-  costs: Array<PhaseCost>, };
+  costs: Array<PhaseCost>,
+  /** Whether all phases are complete, and no fault has disturbed the throughput of the first or the last one. */
+  isComparable: boolean, };
 
 export type PhaseCost = {
   /** The phase, from 1 to 4. */
@@ -1832,7 +1838,7 @@ export type Statement = { "kind": "allDown" } | { "kind": "notWritable",
   times: number,
   /** The duration of the longest outage. */
   longestNs: number,
-  /** The current leaders of these keys, if they ended the outage. */
+  /** The current leaders of these keys, if they ended the outage; of several outages, the longest. */
   leaders: Array<number>,
   /** Whether another node led before. */
   isNewLeader: boolean,
@@ -1933,11 +1939,17 @@ export type Traffic = {
 
 export type Trouble = "down" | "paused" | "cut_off" | "unreachable" | "disk_full" | "disk_stuck" | "no_data" | "apply_stuck" | "snapshot_stuck";
 
+export type Truth = "true" | "false" | "undecided";
+
 export type Verdict = {
   /** One for each claim or goal. */
   checks: Array<Check>,
   /** The limit of the exercise that the attempt breaks; empty if there is none. */
   problem: string,
+  /** What the exercise says if the attempt has gone wrong for good; otherwise empty. */
+  deadEnd: string,
+  /** Whether the outcome of a trial is missing. */
+  needsTrial: boolean,
   /** Whether all goals are met within the limits. */
   isSolved: boolean,
   /** The reader's moves, in words. */
@@ -2026,7 +2038,7 @@ export type Violation = {
 export type WithRule = {
   /** That run. */
   recording: string,
-  /** The moment at which the first move has had another effect, or else the end. */
+  /** The moment at which a move has had another effect for good, or else the end. */
   atNs: number,
   /** What is different then. */
   text: string, };

@@ -70,6 +70,7 @@ impl Kind {
 impl Occurrences {
     pub(super) fn note(&mut self, event: &EventKind) {
         let node = event.node();
+        self.count += 1;
         self.add(Kind::Event(event.position()), node.as_slice());
         let step = match event {
             EventKind::RoleChanged { role: Role::Leader, .. } => Topic::Won,
@@ -88,12 +89,13 @@ impl Occurrences {
     /// Notes a step of the narrator, and the nodes that it is about.
     pub(crate) fn note_told(&mut self, topic: Topic, nodes: &[NodeId]) {
         if Kind::Step(topic).is_only_told() {
+            self.count += 1;
             self.add(Kind::Step(topic), nodes);
         }
     }
 
+    /// Notes that the newest occurrence is of this kind. An event and the step that it defines are one occurrence.
     pub(super) fn add(&mut self, kind: Kind, nodes: &[NodeId]) {
-        self.count += 1;
         if self.series.len() <= kind.index() {
             self.series.resize_with(kind.index() + 1, Vec::new);
         }

@@ -22,7 +22,7 @@ fn possible_logs(Bounds { entries, term }: Bounds) -> BTreeSet<Vec<Log>> {
     sets.filter(|logs| logs.iter().flatten().all(|it| *it <= term)).collect()
 }
 
-/// Returns the number of possible sets, in any order of the nodes.
+/// Tries each set of logs in each order. Returns the number of possible sets.
 fn compare_impossible(bounds: Bounds) -> usize {
     let mut logs = vec![Log::new()];
     for at in 0.. {
@@ -32,8 +32,7 @@ fn compare_impossible(bounds: Bounds) -> usize {
                 .map(|term| [&log[..], &[term]].concat()),
         );
     }
-    let (possible, run, mut count) =
-        (possible_logs(bounds), try_run("wait 1 ms").expect("it runs"), 0);
+    let (possible, run) = (possible_logs(bounds), try_run("wait 1 ms").expect("it runs"));
     for number in 0..logs.len().pow(3) {
         let set = [0, 1, 2].map(|digit| logs[number / logs.len().pow(digit) % logs.len()].clone());
         let mut sorted = set.to_vec();
@@ -50,9 +49,8 @@ fn compare_impossible(bounds: Bounds) -> usize {
             let script = format!("given {}\nwait 1 ms", lines.join("\ngiven "));
             assert_eq!(try_run(&script).err(), None, "{script}");
         }
-        count += usize::from(is_possible);
     }
-    count
+    possible.len()
 }
 
 fn compare_searches(bounds: Bounds) {
@@ -84,7 +82,7 @@ fn compare_searches(bounds: Bounds) {
 
 #[test]
 fn impossible_and_the_searches_agree_with_figure_2_for_short_logs() {
-    assert!(compare_impossible(Bounds { entries: 2, term: 2 }) > 50);
+    assert!(compare_impossible(Bounds { entries: 2, term: 2 }) > 30);
     compare_searches(Bounds { entries: 1, term: 3 });
 }
 

@@ -150,6 +150,7 @@ fn what_has_happened_does_not_depend_on_the_narrator() {
         &[
             ("happened won on n1 then won on n2", True),
             ("happened won on n3", False),
+            ("happened node_crashed then crash", False),
             ("happened crash on n3", True),
             ("happened completed", True),
             ("happened split-vote", False),

@@ -309,6 +309,10 @@ impl Oracle {
         let Some((at, kind, asker, shard)) = last else { return Some((claim, vec![Undecided])) };
         let then = Self { events: self.events[..at].to_vec(), commands: Vec::new() };
         let (own, asker) = (then.node(id), then.node(asker));
+        // The event of a new role can follow the reply that it has caused.
+        let mut same_instant =
+            self.events[at..].iter().take_while(|it| it.time == self.events[at].time);
+        let changes_role = same_instant.any(|it| it.kind.name() == "role_changed");
         // A follower that has applied all that its leader has applied, in that leader's term, shares its log.
         let is_in_step = kind == MessageKind::Append
             && asker.role.is_some_and(|(role, term)| {
@@ -319,12 +323,13 @@ impl Oracle {
             });
         // A node that keeps leading has accepted no other leader or candidate.
         let leads = matches!(own.role, Some((Role::Leader, _))) && self.node(id).role == own.role;
-        let proved = if_proved(&claim, is_in_step, leads).filter(|_| shard == Some(SHARD_A));
+        let proved = if_proved(&claim, is_in_step && !changes_role, leads)
+            .filter(|_| shard == Some(SHARD_A));
         proved.or(Some((claim, vec![True, False])))
     }
 
     /// Expectations about the entry at an index that `draw` chooses.
-    pub(super) fn about_entry(&self, draw: u64) -> Vec<Expectation> {
+    pub(super) fn about_entry(&self, draw: u64, now_ns: u64) -> Vec<Expectation> {
         let terms = self.applied_terms();
         let beyond = self.events.len();
         let mut all = vec![
@@ -347,6 +352,15 @@ impl Oracle {
             };
             let (is_replaced, may_be_replaced) =
                 (covers("snapshot_installed"), covers("snapshot_taken"));
+            // The event of a snapshot comes with its flush.
+            let mut recent =
+                self.events.iter().rev().take_while(|it| it.time.as_nanos() + 100 * MS > now_ns);
+            let may_be_replaced = may_be_replaced
+                || self.node(id).is_paused
+                || recent.any(|it| {
+                    (it.kind.name(), it.kind.node()) == ("applied", Some(NodeId(id)))
+                        || it.kind.name() == "node_resumed"
+                });
             for claim in [
                 format!("n{id} has entry {index}"),
                 format!("n{id} has entry {index} of term {term}"),

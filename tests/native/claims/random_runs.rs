@@ -86,7 +86,7 @@ fn compare(seed: u64) -> Vec<(String, Is)> {
         let mut all =
             [oracle.about_requests(now_ns), oracle.about_load(now_ns), oracle.about_nodes(now_ns)]
                 .concat();
-        all.extend(oracle.about_entry(rng.below(1_000)));
+        all.extend(oracle.about_entry(rng.below(1_000), now_ns));
         for length in [1, 2, 3, 4] {
             let link = |_| {
                 (

@@ -90,6 +90,7 @@ impl StepChecker {
     fn look(&mut self, session: &Session) {
         let commentary = Simulation::commentary(session);
         self.check_headline(&commentary, session.run().simulation());
+        self.check_ending(&commentary, session.run().simulation());
         let steps = commentary.steps;
         for step in steps.iter().filter(|step| !step.topic.is_empty()) {
             if !self.ids.insert(step.caption.id.clone()) {
@@ -138,18 +139,29 @@ impl StepChecker {
             && headline.holds_ns > headline.caption.shown_ns
             && headline.holds_ns <= Some(run.time().as_nanos())
             && run.scene_details().performance_before.is_some();
-        let is_ending =
-            headline.topic == "won-back" && headline.holds_ns <= Some(run.time().as_nanos());
         let faults = [
-            is_ending.then(|| ending::fault(&text, run, ledger)).flatten(),
-            is_ending.then(|| figures::fault_of_gain(run, ledger)).flatten(),
             is_outdated.then(|| format!("the leaders are {leaders:?}")),
             band::fault(commentary, ledger),
             has_figures.then(|| figures::fault(run, ledger)).flatten(),
         ];
         self.bands += u64::from(headline.focus.iter().any(|it| !it.quorums.is_empty()));
         self.comparisons += u64::from(has_figures);
-        self.endings += u64::from(is_ending);
+        let faults = faults.into_iter().flatten();
+        self.check.failures.extend(faults.map(|why| format!("{}: {text} But {why}", run.time())));
+    }
+
+    /// Checks the conclusion of the four phases from the time of its figures until the next command, even if the end of an
+    /// outage has become the headline meanwhile.
+    fn check_ending(&mut self, commentary: &Commentary, run: &Simulation) {
+        let Some(step) = commentary.steps.iter().find(|it| it.topic == "won-back") else { return };
+        let commanded_ns = run.log().commands().last().map(|it| it.time_ns);
+        if step.holds_ns > Some(run.time().as_nanos()) || commanded_ns > step.caption.shown_ns {
+            return;
+        }
+        let text = step.caption.text.replace("**", "");
+        let faults =
+            [ending::fault(&text, run, &self.ledger), figures::fault_of_gain(run, &self.ledger)];
+        self.endings += 1;
         let faults = faults.into_iter().flatten();
         self.check.failures.extend(faults.map(|why| format!("{}: {text} But {why}", run.time())));
     }

@@ -80,13 +80,7 @@ impl Case<'_> {
                 self.rate(is_above, limit, of_stop.as_deref())
             }
             Assertion::Latency { site, is_above, limit_ms } => {
-                match (self.ask)(Query::Latency(site)).figure {
-                    0 => Finding::new(None, "No request is answered.".into()),
-                    ns => Finding::new(
-                        is_beyond(ns, is_above, limit_ms.saturating_mul(1_000_000)),
-                        format!("The median latency is {}.", span(ns)),
-                    ),
-                }
+                self.latency(site, is_above, limit_ms)
             }
             Assertion::CanLoseEntryOf { node, index } => {
                 match facts.log_of(node).and_then(|it| facts.entries.term_in(it, index)) {
@@ -102,6 +96,15 @@ impl Case<'_> {
             }
             Assertion::Query(query) => (self.ask)(query),
         }
+    }
+
+    fn latency(&mut self, site: Option<u16>, is_above: bool, limit_ms: u64) -> Finding {
+        let ns = (self.ask)(Query::Latency(site)).figure;
+        if ns == 0 {
+            return Finding::new(None, "No request is answered.".into());
+        }
+        let holds = is_beyond(ns, is_above, limit_ms.saturating_mul(1_000_000));
+        Finding::new(holds, format!("The median latency is {}.", span(ns)))
     }
 
     fn rate(&mut self, is_above: bool, limit: u64, of_stop: Option<&str>) -> Finding {
