@@ -329,7 +329,7 @@ impl Oracle {
     }
 
     /// Expectations about the entry at an index that `draw` chooses.
-    pub(super) fn about_entry(&self, draw: u64, now_ns: u64) -> Vec<Expectation> {
+    pub(super) fn about_entry(&self, draw: u64) -> Vec<Expectation> {
         let terms = self.applied_terms();
         let beyond = self.events.len();
         let mut all = vec![
@@ -340,32 +340,26 @@ impl Oracle {
         let index = 1 + draw % (terms.len() as u64).max(1);
         let Some(&[term]) = terms.get(&index).map(Vec::from_iter).as_deref() else { return all };
         for id in (1..=5).filter(|id| self.node(*id).applied >= index) {
-            // A replica keeps some entries before its own snapshot, and none before one that it installs.
-            let covers = |name| {
-                self.kinds().any(|it| match *it {
-                    EventKind::SnapshotTaken { node, shard: SHARD_A, index: last, .. }
-                    | EventKind::SnapshotInstalled { node, shard: SHARD_A, index: last, .. } => {
-                        (it.name(), node.0) == (name, id) && index <= last
-                    }
-                    _ => false,
-                })
-            };
-            let (is_replaced, may_be_replaced) =
-                (covers("snapshot_installed"), covers("snapshot_taken"));
-            // The event of a snapshot comes with its flush.
-            let mut recent =
-                self.events.iter().rev().take_while(|it| it.time.as_nanos() + 100 * MS > now_ns);
-            let may_be_replaced = may_be_replaced
-                || self.node(id).is_paused
-                || recent.any(|it| {
-                    (it.kind.name(), it.kind.node()) == ("applied", Some(NodeId(id)))
-                        || it.kind.name() == "node_resumed"
-                });
+            // A replica keeps some entries before its own snapshot or split, and none before a snapshot that it installs.
+            let own = self
+                .kinds()
+                .filter(|it| (it.node(), it.shard()) == (Some(NodeId(id)), Some(SHARD_A)));
+            let snapshots = own.filter(|it| match it {
+                EventKind::SnapshotTaken { index: last, .. }
+                | EventKind::SplitApplied { index: last, .. }
+                | EventKind::SnapshotInstalled { index: last, .. } => index <= *last,
+                _ => false,
+            });
+            let snapshots: Vec<_> = snapshots.map(EventKind::name).collect();
             for claim in [
                 format!("n{id} has entry {index}"),
                 format!("n{id} has entry {index} of term {term}"),
             ] {
-                all.extend(if_proved(claim, !is_replaced && !may_be_replaced, is_replaced));
+                all.extend(if_proved(
+                    claim,
+                    snapshots.is_empty(),
+                    snapshots.contains(&"snapshot_installed"),
+                ));
             }
             all.extend([
                 exactly(format!("n{id} has entry {index} of term {}", term + 1), false),

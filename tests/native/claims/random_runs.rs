@@ -86,7 +86,7 @@ fn compare(seed: u64) -> Vec<(String, Is)> {
         let mut all =
             [oracle.about_requests(now_ns), oracle.about_load(now_ns), oracle.about_nodes(now_ns)]
                 .concat();
-        all.extend(oracle.about_entry(rng.below(1_000), now_ns));
+        all.extend(oracle.about_entry(rng.below(1_000)));
         for length in [1, 2, 3, 4] {
             let link = |_| {
                 (
@@ -131,7 +131,7 @@ fn claims_agree_with_the_events() {
 fn claims_agree_with_the_events_of_a_thousand_runs() {
     let demanded = compare_all(0..1_000);
     let kinds = "reads, reads nothing, no answer, written at once, written late, stale read, leader, no leader, leaders, \
-                 accepts, has entry, has entry of term, has committed entry, happened won, writable, no outage, healthy, \
+                 accepts, has entry, has entry of term, has committed entry, happened won on, writable, no outage, healthy, \
                  was down for s, survives the crash of, at most shards, at least voters, latency below ms";
     for kind in kinds.split(", ") {
         assert!(

@@ -255,10 +255,10 @@ impl Ledger {
                 self.roles.retain(|at, (.., id)| (*at, *id) != ((node, shard), replica));
             }
             EventKind::SplitProposed { .. } => {
-                _ = self.first_split_ns.get_or_insert(event.time.as_nanos())
+                self.first_split_ns.get_or_insert(event.time.as_nanos());
             }
             EventKind::MergeApplied { node, .. } => {
-                self.wins_ns.push((node.0, event.time.as_nanos()))
+                self.wins_ns.push((node.0, event.time.as_nanos()));
             }
             EventKind::PhaseCompleted { phase: 1 } => self.filled = event.time,
             EventKind::ApplyHeld { shard, .. } => _ = self.stuck_apply.insert(shard, event.time),
