@@ -57,9 +57,10 @@ const [WRITE, READ] = ['Write', 'Read key 3'];
 /** For each puzzle, moves that do not harm its solution, and the move of that solution which the rule stops. */
 const PUZZLES = {
   'lose-a-write': { harmless: [WRITE, READ], stopped: 2 },
-  'forgetful-voter': { harmless: [WRITE, READ], stopped: 5 },
+  'forgetful-voter': { harmless: [WRITE, READ], stopped: 4 },
   'figure-8': { harmless: ['Crash n4', 'Restart n4'], stopped: 1 },
-  'power-cut': { harmless: [WRITE, READ], stopped: 2 },
+  // After a write, n2 would have the newer log, and the listed solution elects n3.
+  'power-cut': { harmless: [READ, READ], stopped: 2 },
   'stale-read': { harmless: [WRITE, READ], stopped: 5 },
   'two-majorities': { harmless: ['Crash n5', 'Restart n5'], stopped: 1 },
   'missed-split': { harmless: [WRITE, READ], stopped: 3 },
