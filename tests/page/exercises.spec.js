@@ -98,9 +98,11 @@ for (const [name, { harmless, stopped }] of Object.entries(PUZZLES)) {
 test('a lost attempt says so, and Undo leads back to one that can be solved', {
   tag: '@nightly',
 }, async ({ page }) => {
+  await page.setViewportSize({ width: 375, height: 667 });
   await open(page, '?speed=10#scenario=forgetful-voter');
   await play(page, [WRITE, 'Crash n2', 'Heal all links']);
   await expect(verdictOf(page)).toContainText('n1 no longer believes that it leads');
+  await expect(verdictOf(page)).toBeInViewport();
   await button(page, 'Undo the last move').click();
   await expect(verdictOf(page)).toContainText('2 moves so far');
   await play(page, ['Let n2 cross the wall', 'Restart n2', READ]);

@@ -99,9 +99,10 @@ export class AskDialog {
       const cell = (/** @type {number} */ index) => {
         const term = terms[index - purged - 1];
         const claim = `entry ${index} of term ${term} can be lost`;
-        const choose = () => {
+        const choose = async () => {
           this.entry = claim;
-          return this.#ask(claim);
+          await this.#ask(claim);
+          this.dialog.lastElementChild?.scrollIntoView({ block: 'nearest' });
         };
         return html`<td>${term ? html`<button type="button" class=${hue(term)} aria-pressed=${claim === this.entry} aria-label="${nodeName(node)}, entry ${index} of term ${term}" @click=${choose}>${term}</button>` : nothing}</td>`;
       };

@@ -83,7 +83,7 @@ export class ArticleView {
    */
   #follow(state, before, isTurn) {
     const [[article, place, , answers], last] = [this.seen, this.followed];
-    const result = state.detour ?? (isTurn && state.verdict?.isSolved);
+    const result = state.detour ?? (isTurn && (state.verdict?.isSolved || state.verdict?.deadEnd));
     this.followed = [article, place, result];
     const isByHand = isTurn ? !state.saved?.isUnchanged : state.article?.homework;
     const isSame = last[0] === article && last[1] === place;

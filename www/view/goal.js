@@ -53,7 +53,8 @@ export function drawGoal(goal, state, exercise, startAgain) {
  */
 export function drawScore({ movesMax, solution }, { verdict }) {
   const count = verdict?.moves.length ?? 0;
-  if (verdict?.deadEnd && !verdict.problem) return html`<b class="wrong">${verdict.deadEnd}</b>`;
+  if (verdict?.deadEnd && !verdict.problem)
+    return html`<b class="wrong">A dead end.</b> ${verdict.deadEnd}`;
   const result = verdict?.isSolved
     ? html`<b class="right">Solved</b> in ${movesOf(count)}.`
     : verdict?.problem
