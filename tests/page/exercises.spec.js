@@ -24,7 +24,7 @@ async function stepUntilAnswered(page) {
  */
 async function play(page, moves) {
   for (const move of moves) {
-    const [name, node] = controlOf(move);
+    const [name, node] = controlOf(move.replace(UNTIL_ANSWERED, ''));
     const before = await verdictOf(page).textContent();
     const picked = page.locator(`[data-pick="node:${node}"]`);
     if (node && (await picked.getAttribute('aria-pressed')) !== 'true') await picked.press('Enter');
@@ -32,7 +32,7 @@ async function play(page, moves) {
     await page.getByRole('button', exact).or(page.getByRole('switch', exact)).press('Enter');
     await expect(verdictOf(page)).not.toHaveText(before ?? '');
     await button(page, 'Play').waitFor();
-    await stepUntilAnswered(page);
+    if (move.endsWith(UNTIL_ANSWERED)) await stepUntilAnswered(page);
   }
 }
 
@@ -53,7 +53,8 @@ function controlOf(move) {
 }
 
 const WALL = 'Build a wall: n1 | n2 and n3';
-const [WRITE, READ] = ['Write', 'Read key 3'];
+const UNTIL_ANSWERED = ', and continue until it is answered';
+const [WRITE, READ] = [`Write${UNTIL_ANSWERED}`, `Read key 3${UNTIL_ANSWERED}`];
 /** For each puzzle, moves that do not harm its solution, and the move of that solution which the rule stops. */
 const PUZZLES = {
   'lose-a-write': { harmless: [WRITE, READ], stopped: 2 },

@@ -62,7 +62,7 @@ export class AskDialog {
     if (truth !== 'true')
       return html`<span><b>${truth === 'false' ? 'No.' : 'Undecided.'}</b> ${text}</span>`;
     if (!script)
-      return html`<span><b>Yes.</b> ${text} <small>The paper’s rules allow this, but the search has found no run of OpenRaft to play.</small></span>`;
+      return html`<span><b>Yes.</b> ${text} <small>The search has found no run of OpenRaft that you could play.</small></span>`;
     const play = () => this.#play(script, text);
     const moves = script.split('\n').filter((it) => it && !it.startsWith('wait'));
     return html`<span><b>Yes.</b> ${text} <small>${moves.join(' · ')}</small></span><button type="button" aria-label="Play it: ${text}" @click=${play}>Play it</button>`;
@@ -110,7 +110,7 @@ export class AskDialog {
     };
     render(
       html`<form method="dialog"><h2 id="ask-title">Ask the cluster</h2><button type="submit" class="icon" aria-label="Close">×</button></form>
-        <p class="soft">From this moment on, any message can be lost, and any node can time out or crash. The answers follow the rules of the Raft paper.</p>
+        <p class="soft">From this moment on, any message can be lost, and any node can time out or crash. The answers follow the rules of the Raft paper, unless they say otherwise.</p>
         <h3>Who can win?</h3>
         <ul aria-live="polite" data-testid="winners">${this.#candidates().map((it) => html`<li>${this.#drawAnswer(it)}</li>`)}</ul>
         ${this.#drawAssumed(this.#candidates()[0] ?? '')}

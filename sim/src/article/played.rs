@@ -5,7 +5,7 @@ use std::time::Duration;
 use super::{ArticleGoal, ArticleQuestion, ArticleSection, ArticleStop, ArticleTask};
 use crate::command::Command;
 use crate::error::{Error, ScriptError};
-use crate::exercise::{WAIT_MAX, moves_of};
+use crate::exercise::WAIT_MAX;
 use crate::lesson::{
     Case, Cue, Facts, Finding, Goal, Known, Prose, Query, Question, Section, Stop, Truth, Words,
 };
@@ -157,7 +157,11 @@ impl<'a> Played<'a> {
             tools: it.tools.clone(),
             moves_max: it.moves_max,
             hint: fill(&it.hint),
-            solution: moves_of(if is_homework { "" } else { &it.solution }),
+            solution: if is_homework {
+                Vec::new()
+            } else {
+                self.scenario.solution_moves(self.options.seed)
+            },
         };
         ArticleSection {
             run: section.run,

@@ -17,7 +17,6 @@ use crate::scenario::Scenario;
 use crate::script::Script;
 use crate::simulation::{Futures, Simulation};
 use moves::moves_in;
-pub(crate) use moves::moves_of;
 use shardscope_engine::cluster::TimedCommand;
 pub use with_rule::WithRule;
 

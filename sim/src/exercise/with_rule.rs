@@ -5,7 +5,7 @@
 
 use serde::Serialize;
 
-use super::moves_in;
+use super::moves::{moves_in, next_move};
 use crate::error::Error;
 use crate::lesson::Facts;
 use crate::options::Options;
@@ -63,8 +63,7 @@ impl Simulation {
             }
             given = current.last + 1;
             let began_ns = with.time().as_nanos();
-            let next = attempt[given..].iter().find(|it| !it.command.is_narration());
-            let next = next.or(attempt.last()).expect("it ends with a mark");
+            let next = &attempt[next_move(&attempt, current.last)];
             without.advance_to(next);
             with.wait_until_ns(next.time_ns + delay_ns);
             let (difference, waited_ns) = with.catch_up(&without.facts());

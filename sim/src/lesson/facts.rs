@@ -5,7 +5,7 @@ use litemap::LiteMap;
 use super::{Stop, names};
 use crate::checker::display_value;
 use crate::cluster::Cluster;
-use crate::observer::ClusterHistory;
+use crate::observer::{ClusterHistory, is_writable};
 use crate::phase::PhasePlan;
 use crate::run_history::{
     Downtime, Entries, Occurrences, Request, RunHistory, StaleRead, StoredLog,
@@ -36,8 +36,8 @@ pub(crate) struct Facts {
     pub(crate) rate: u64,
     /// The median latency in the last second: of all clients, and then of each.
     latencies_ns: Vec<u64>,
-    /// Whether every key has a working leader.
-    pub(super) is_writable: bool,
+    /// Whether every key has a working leader; `None` if the run cannot tell.
+    pub(super) is_writable: Option<bool>,
     outage_ns: u64,
     failed: u64,
     /// The nodes that believe that they lead the first shard. A paused node keeps that belief.
@@ -74,7 +74,7 @@ impl Facts {
                 .into_iter()
                 .chain((1..=CLIENTS_MAX).map(of_client))
                 .collect(),
-            is_writable: history.unwritable().is_none(),
+            is_writable: is_writable(cluster, history),
             outage_ns: history.longest_gap(now),
             failed: clients.map(|client| client.failed + client.unknown).sum(),
             leaders: cluster
@@ -129,7 +129,8 @@ impl Facts {
             ["scanned"] => self.scanned.to_string(),
             ["failures"] if self.failed == 0 => "no request failed".into(),
             ["failures"] => format!("{} of the requests failed", self.failed),
-            ["writes"] if self.is_writable => "writes continue".into(),
+            ["writes"] if self.is_writable == Some(true) => "writes continue".into(),
+            ["writes"] if self.is_writable.is_none() => "writes may be stuck".into(),
             ["writes"] if self.rate == 0 => "no write succeeds".into(),
             ["writes"] => "some keys are unavailable".into(),
             _ => return None,

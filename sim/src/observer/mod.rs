@@ -16,6 +16,7 @@ mod scene;
 mod servable_ranges;
 mod snapshot;
 mod view;
+mod writable;
 mod writable_range;
 
 pub use crate::checker::Violation;
@@ -35,6 +36,7 @@ pub(crate) use quorum::shard_without_quorum;
 pub(crate) use recent_load::Performance;
 pub use scene::{PendingRequest, SceneDetails};
 pub use view::{CheckerSummary, ClientSnapshot, ClusterSnapshot, Narration};
+pub(crate) use writable::is_writable;
 
 use checker_batch::CheckerBatch;
 use cluster_state::StateReporter;

@@ -3,6 +3,7 @@
 use super::Simulation;
 use super::futures::{Futures, Outcome};
 use crate::lesson::Finding;
+use crate::observer::is_writable;
 use crate::view::{Fault, Interruption};
 use shardscope_core::id::NodeId;
 use shardscope_runtime::time_text::span;
@@ -66,32 +67,46 @@ impl Futures<'_> {
                 }
             }
             run.wait(EFFECT_NS);
-            run.wait_until(Simulation::is_writable);
+            let is_writable = run.wait_until(Simulation::is_writable);
             let open = run.interruptions().into_iter().find(Interruption::is_open);
-            open.map_or_else(Outcome::default, |it| (script + "wait 4 s", it.first, it.last))
+            let failure = open.map(|it| (script + "wait 4 s", it.first, it.last));
+            failure.unwrap_or((String::new(), is_writable.into(), 0))
         };
-        match self.trial(what.clone(), Box::new(trial)) {
+        let found = match self.trial(what.clone(), Box::new(trial)) {
+            (script, 0, _) if script.is_empty() => Finding::new(
+                None,
+                format!("{what}, slow or lossy links may keep writes from resuming."),
+            ),
             (script, ..) if script.is_empty() => {
                 Finding::new(true, format!("{what}, writes resume."))
             }
             (script, first, last) => {
-                let text = format!("{what}, keys {first}–{last} stay unavailable.");
+                let waited = span(EFFECT_NS + PATIENCE_NS);
+                let text =
+                    format!("{what}, keys {first}–{last} stay unavailable for at least {waited}.");
                 Finding { script, ..Finding::new(false, text) }
             }
-        }
+        };
+        let assumed = if self.now.cluster.holds_timers() {
+            "This assumes that the timers are released."
+        } else {
+            ""
+        };
+        Finding { assumed: assumed.into(), ..found }
     }
 
     pub(super) fn outages(&self) -> Finding {
         // The first election is no outage, and neither is what has happened before the reader's turn.
         let since_ns = self.now.narrator.turn().map_or(0, |it| it.time.as_nanos());
-        let all = self.now.interruptions().into_iter();
+        let (now_ns, min_ns) = (self.now.time().as_nanos(), self.now.options().outage_min_ns());
+        let all = self.now.interruptions().into_iter().filter(|it| it.lasted_ns(now_ns) >= min_ns);
         let failures = all.filter(|it| {
             it.is_failure() && it.from_ns > 0 && it.to_ns.is_none_or(|ns| ns > since_ns)
         });
         let Some(outage) = failures.min_by_key(|it| it.from_ns) else {
             return Finding::new(true, "No key has had a write outage.".into());
         };
-        let lasted_ns = outage.lasted_ns(self.now.time().as_nanos());
+        let lasted_ns = outage.lasted_ns(now_ns);
         let Interruption { first, last, from_ns, .. } = outage;
         let text = format!("Keys {first}–{last} could not be written for {}.", span(lasted_ns));
         let past_ns = Some(from_ns + (lasted_ns / 2).clamp(1, EFFECT_NS));
@@ -108,7 +123,7 @@ impl Simulation {
     }
 
     fn is_writable(&self) -> bool {
-        !self.interruptions().iter().any(Interruption::is_open)
+        is_writable(&self.cluster, &self.observer.history) == Some(true)
     }
 
     /// Lets the last changes finish. Returns whether they have.

@@ -171,3 +171,19 @@ fn a_long_series_of_events_keeps_its_order() {
         ],
     );
 }
+
+#[test]
+fn a_leader_that_only_lossy_links_separate_from_its_followers_is_not_called_working() {
+    let lossy =
+        |to| format!("lossy_link n1 n{to} loss_permille=1000 duplicate_permille=0 reorder_ns=0ms");
+    let (one, both) = (format!("hold_timers; after 100 ms {}", lossy(2)), lossy(3));
+    assert_claims(&format!("{one}; wait 500 ms"), &[("writable", True)]);
+    assert_claims(&format!("{one}; {both}; wait 500 ms"), &[("writable", Undecided)]);
+    assert_claims(&format!("{one}; {both}; write 3 10; wait 5 s"), &[("writable", False)]);
+}
+
+#[test]
+fn a_gap_is_an_outage_only_if_it_is_long_enough() {
+    assert_claims("phase 1; pause n1 for 100 ms; wait 2 s", &[("no outage", True)]);
+    assert_claims("after 100 ms pause n1 for 400 ms; wait 2 s", &[("no outage", False)]);
+}

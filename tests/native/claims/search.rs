@@ -163,6 +163,18 @@ fn a_no_says_why_and_a_yes_has_no_needless_move() {
     assert_eq!(moves, ["isolate n1", "elect shard_a n2"]);
 }
 
+/// OpenRaft would panic if n3 really won.
+#[test]
+fn without_the_check_of_logs_a_node_can_win_that_lacks_a_committed_entry() {
+    let now = run(
+        "option plant = vote-ignores-log\nhold_timers\nafter 100 ms isolate n3\nwrite 3 10\nwait 500 ms",
+    );
+    for claim in ["n3 can win", "entry 2 of n1 can be lost"] {
+        let answer = ask(&now, claim);
+        assert!(answer.holds() && answer.assumed.contains("that rule is off"), "{answer:?}");
+    }
+}
+
 #[test]
 fn a_node_with_a_slow_disk_can_win() {
     let start = "hold_timers\nafter 100 ms slow_disk n2 flush_latency_ns=900ms\nisolate n1";

@@ -57,8 +57,14 @@ impl Case<'_> {
             Assertion::IsLost { index, term } => facts.is_lost(index, term),
             Assertion::Happened(chain) => facts.happened(&chain),
             Assertion::Writable => {
-                let which = if facts.is_writable { "All keys have a" } else { "Some keys have no" };
-                Finding::new(facts.is_writable, format!("{which} working leader."))
+                let text = match facts.is_writable {
+                    Some(true) => "All keys have a working leader.",
+                    Some(false) => "Some keys have no working leader.",
+                    None => {
+                        "Links are slow or lossy, and a leader has not heard from a majority lately."
+                    }
+                };
+                Finding::new(facts.is_writable, text.into())
             }
             Assertion::ShardsAtMost(count) => Finding::new(
                 facts.shards <= count,
@@ -88,14 +94,23 @@ impl Case<'_> {
                     None => Finding::new(None, format!("{node} has no entry {index}.")),
                 }
             }
-            Assertion::SurvivesEach(queries, fault) => {
-                let failure = queries.into_iter().map(&mut self.ask).find(|it| !it.holds());
-                failure.unwrap_or_else(|| {
-                    Finding::new(true, format!("Writes resume after each {fault}."))
-                })
-            }
+            Assertion::SurvivesEach(queries, fault) => self.survives_each(queries, fault),
             Assertion::Query(query) => (self.ask)(query),
         }
+    }
+
+    fn survives_each(&mut self, queries: Vec<Query>, fault: &str) -> Finding {
+        let mut found = Finding::new(true, String::new());
+        for query in queries {
+            // Each trial takes seconds of virtual time.
+            if found.truth != Truth::False {
+                found = found.and((self.ask)(query));
+            }
+        }
+        if found.holds() {
+            found.text = format!("Writes resume after each {fault}.");
+        }
+        found
     }
 
     fn latency(&mut self, site: Option<u16>, is_above: bool, limit_ms: u64) -> Finding {

@@ -4,8 +4,9 @@
 //! on, any message can arrive or not, and any node can time out, or crash and lose what it has not flushed. A node that is
 //! down takes part only if the question restarts it.
 //!
-//! The rules of the Raft paper give the answer. Trials then find a run for a yes. They also find the futures that only a
-//! planted bug or OpenRaft allows, so a no of the paper stands only if they fail.
+//! The rules of the Raft paper give the answer. Trials then find a run for a yes. They also find the losses that only
+//! OpenRaft allows, so the paper's no to a loss stands only if they fail. No trial elects a node that lacks a committed
+//! entry, because OpenRaft would panic.
 
 mod paper;
 mod trials;
@@ -17,6 +18,7 @@ use crate::run_history::StoredLog;
 use paper::{Loss, Server, conflict, find_loss};
 use shardscope_core::id::NodeId;
 use shardscope_core::node::{Node, NodeStatus};
+use shardscope_core::plant::Plant;
 use shardscope_core::raft::log_store::LogStore;
 use shardscope_core::raft::rows;
 use shardscope_core::raft::types::{Entry, EntryPayload};
@@ -35,11 +37,10 @@ impl Futures<'_> {
             let text = format!("{candidate} is {}.", if is_down { "down" } else { "no voter" });
             return Finding { assumed, ..Finding::new(false, text) };
         };
-        let by_paper = own.can_win(&all);
-        let is_tried = if by_paper { self.shows } else { self.now.options().plant.is_some() };
+        let holds = own.can_win(&all);
+        let is_tried = holds && self.shows && own.has_all_committed(&all);
         let plans = if is_tried { self.now.plans_to_win(own, &all, restarts) } else { Vec::new() };
         let script = self.search(&plans).map(|it| it.1);
-        let holds = by_paper || script.is_some();
         let text = if holds { format!("{candidate} can win.") } else { describe_defeat(own, &all) };
         Finding { assumed, script: script.unwrap_or_default(), ..Finding::new(holds, text) }
     }
@@ -64,9 +65,12 @@ impl Futures<'_> {
         let (holders, others): (Vec<_>, Vec<_>) =
             all.iter().filter(|it| it.is_voter()).partition(|it| it.logs.iter().all(has));
         let loss = find_loss(&all, at, term);
-        let is_tried = loss.is_none() || self.shows;
-        let plans =
-            if is_tried { now.plans_to_lose((index, term), &holders, &others) } else { Vec::new() };
+        let mut plans = now.plans_to_lose((index, term), &holders, &others);
+        plans.retain(|plan| {
+            let is_safe =
+                all.iter().any(|it| it.node == plan.candidate && it.has_all_committed(&all));
+            is_safe && (loss.is_none() || self.shows)
+        });
         let (shown, script) = self.search(&plans).unzip();
         let is_changing = others.iter().any(|one| {
             holders.iter().chain(&others).any(|it| it.voter_sets != one.voter_sets[..1])
@@ -145,6 +149,10 @@ impl Simulation {
         }
     }
 
+    fn compares_logs(&self) -> bool {
+        self.options().plant != Some(Plant::VoteIgnoresLog)
+    }
+
     fn down_nodes(&self) -> Vec<NodeId> {
         self.cluster
             .nodes
@@ -197,7 +205,15 @@ impl Simulation {
                     .map(|set| set.iter().filter_map(located).collect())
                     .collect()
             });
-            Some(Server { node: node.id(), replica: log.replica, logs, voter_sets })
+            let (commit, compares_logs) = (usize::try_from(log.commit).ok()?, self.compares_logs());
+            Some(Server {
+                node: node.id(),
+                replica: log.replica,
+                logs,
+                commit,
+                compares_logs,
+                voter_sets,
+            })
         };
         self.cluster.nodes.iter().filter(takes_part).filter_map(server).collect()
     }
@@ -226,6 +242,10 @@ impl Simulation {
         parts.extend(
             (!self.cluster.wire.link_views().is_empty())
                 .then(|| "that all links can work again".into()),
+        );
+        parts.extend(
+            (!self.compares_logs())
+                .then(|| "that voters compare no logs, because that rule is off".into()),
         );
         if parts.is_empty() {
             String::new()

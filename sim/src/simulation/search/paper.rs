@@ -9,6 +9,10 @@ pub(super) struct Server {
     pub(super) replica: ReplicaId,
     /// The terms of its entries, from index 1. A second log is what a crash would leave.
     pub(super) logs: Vec<Vec<u64>>,
+    /// The last entry that it knows to be committed.
+    pub(super) commit: usize,
+    /// False if the rule of section 5.4.1 is switched off.
+    pub(super) compares_logs: bool,
     /// The voters that it counts, with their nodes. A joint configuration has two sets.
     pub(super) voter_sets: Vec<Vec<(ReplicaId, NodeId)>>,
 }
@@ -28,7 +32,13 @@ impl Server {
 
     /// Whether it would vote for a candidate with this log (section 5.4.1), if need be after a crash.
     pub(super) fn votes_for(&self, log: &[u64]) -> bool {
-        self.logs.iter().any(|own| rank(own) <= rank(log))
+        !self.compares_logs || self.logs.iter().any(|own| rank(own) <= rank(log))
+    }
+
+    /// Whether it has all entries that any server knows to be committed. Only a planted bug lets it win without them.
+    pub(super) fn has_all_committed(&self, all: &[Self]) -> bool {
+        let has = |log: &[u64]| self.logs.iter().all(|own| own.starts_with(log));
+        all.iter().all(|it| it.logs[0].get(..it.commit).is_some_and(has))
     }
 
     pub(super) fn is_voter(&self) -> bool {
