@@ -111,6 +111,7 @@ export function createDetails(store, session, address, history, captions, scene)
       store,
       session,
       captions,
+      homework,
       marking,
       isOwnApplication() ? null : wireAssertions(session),
     ),

@@ -19,7 +19,13 @@ import { Tools } from './controls/tools.js';
 import { byId, surviveTranslation } from './dom.js';
 import { EngineClient } from './engine/client.js';
 import { engineSource } from './engine/download.js';
-import { embeddedFirstView, hasFilm, isOwnApplication, ownSeed } from './engine/embedded.js';
+import {
+  embeddedFirstView,
+  hasFilm,
+  isOwnApplication,
+  openSingleFile,
+  ownSeed,
+} from './engine/embedded.js';
 import { COMMANDS, isLive, LiveClient } from './engine/live.js';
 import { SPEEDS } from './engine/pacing.js';
 import { sentenceOf } from './format.js';
@@ -203,6 +209,7 @@ async function createClient(store, isLive) {
 }
 
 async function main() {
+  openSingleFile();
   limitRequests(readAddress(location).file);
   surviveTranslation();
   const still = address.has('still');

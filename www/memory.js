@@ -15,11 +15,21 @@ export function remembered(key) {
 /**
  * @param {string} key
  * @param {string} value
+ * @returns {boolean} false if the storage is denied or full
  */
 export function remember(key, value) {
   try {
     localStorage.setItem(key, value);
+    return true;
   } catch {
-    // Storage is denied or full.
+    return false;
+  }
+}
+
+export function rememberedKeys() {
+  try {
+    return Object.keys(localStorage);
+  } catch {
+    return [];
   }
 }

@@ -156,7 +156,7 @@ export class Session {
   /**
    * Starts a run of the lesson on screen.
    * @param {number} run
-   * @param {number} atNs
+   * @param {number | null} atNs `null` for its first stop
    * @param {string} [attempt] the reader's earlier moves in its exercise
    * @param {string} [seed]
    */

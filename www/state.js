@@ -144,6 +144,7 @@ export class Store {
       commands: [],
       units: [],
       article: null,
+      ownHomework: null,
       answers: {},
       tab: '',
       isDetailed: false,

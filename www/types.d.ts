@@ -21,6 +21,7 @@ import type {
   SceneDetails,
   SeekTarget,
   StepCaption,
+  StudentCopy,
   Verdict,
   Versions,
   View,
@@ -330,6 +331,8 @@ export interface RunState {
 }
 
 export interface State extends RunState {
+  /** The homework that the reader has last opened as its teacher: from a file of their own, or in the Script tab. */
+  ownHomework: { name: string; text: string; title: string; copy: StudentCopy } | null;
   /** The engine's versions; `null` until it is loaded. */
   versions: Versions | null;
   /** The run on screen; 0 before the first. Anything that holds state of a run resets it when this changes. */

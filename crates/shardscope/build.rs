@@ -13,8 +13,16 @@ use std::process::Command;
 const OF_THIS_BUILD: [&str; 3] = ["CARGO_ENCODED_RUSTFLAGS", "CARGO_BUILD_TARGET", "RUSTFLAGS"];
 
 /// What the page is made of.
-const SOURCES: [&str; 7] =
-    ["lib/runtime", "lib/engine", "core/src", "sim", "course", "web/src", "www"];
+const SOURCES: [&str; 8] = [
+    "lib/runtime",
+    "lib/engine",
+    "core/src",
+    "sim",
+    "course",
+    "crates/submissions",
+    "web/src",
+    "www",
+];
 
 fn main() {
     println!("cargo:rerun-if-env-changed=SHARDSCOPE_WITHOUT_PAGE");

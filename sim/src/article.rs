@@ -5,7 +5,7 @@ mod played;
 use serde::Serialize;
 
 use crate::deviation::Deviation;
-use crate::lesson::{LessonRun, Prose, Style, digest_of};
+use crate::lesson::{Lesson, LessonRun, Prose, Style, digest_of};
 use crate::options::Options;
 use crate::scenario::Scenario;
 use played::{Played, is_request};
@@ -30,14 +30,24 @@ pub struct Article {
     pub switch: String,
     /// The name of the planted bug or the option that takes a rule out; empty if the switch is a choice.
     pub rule: String,
-    /// If it is a homework, what tells the versions of its file apart; otherwise empty.
-    pub homework: String,
-    /// What tells the logs of its variants apart.
-    pub variant: String,
+    /// What a student's work refers to, if it is a homework.
+    pub homework: Option<ArticleHomework>,
     /// Its text.
     pub sections: Vec<ArticleSection>,
     /// The first thing that has not gone as the file says; empty if all did.
     pub mistake: String,
+}
+
+/// The tasks of a homework in one variant.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(feature = "types", derive(ts_rs::TS))]
+#[non_exhaustive]
+pub struct ArticleHomework {
+    /// The identity of each task: a digest of its words and of the run that leads to it. It is the same in the teacher's
+    /// file and in the students' copy.
+    pub tasks: Vec<String>,
+    /// The digest of all given logs, by which format 1 of a submission names its variant.
+    pub logs: String,
 }
 
 /// A heading with its paragraphs, or the paragraphs before the first heading or after a question.
@@ -71,6 +81,8 @@ pub struct ArticleTask {
     pub text: String,
     /// Those of each answer.
     pub answers: Vec<String>,
+    /// The digit that stands for each answer in a submission. It does not depend on the answer's position.
+    pub digits: String,
     /// With given logs, the terms in each at this stop. A small stage shows only their ends.
     pub logs: Vec<Vec<u64>>,
     /// Whether the reader ticks all right answers.
@@ -146,9 +158,13 @@ impl Article {
         article
     }
 
-    /// Has the right answers even of a homework.
+    /// Has the right answers even of a homework, unless that is the students' copy.
     pub(crate) fn with_answers(scenario: &Scenario, seed: u64) -> Self {
-        Self::new(scenario, seed, true)
+        Self::new(scenario, seed, scenario.lesson.variants.is_none())
+    }
+
+    pub(crate) fn without_answers(scenario: &Scenario, seed: u64) -> Self {
+        Self::new(scenario, seed, false)
     }
 
     fn new(scenario: &Scenario, seed: u64, decides: bool) -> Self {
@@ -157,7 +173,6 @@ impl Article {
         let mut played: Vec<_> = runs.iter().map(|it| Played::of(it, seed)).collect();
         let sections =
             lesson.sections.iter().map(|it| played[it.run].section(it, decides)).collect();
-        let given = played.iter().flat_map(|it| &it.options.given).map(ToString::to_string);
         let is_rule = lesson.switch.as_ref().is_some_and(|it| it.is_rule);
         Self {
             title: lesson.title.clone(),
@@ -168,11 +183,26 @@ impl Article {
             switch: lesson.switch.iter().map(|it| it.label.as_str()).collect(),
             rule: if is_rule { name_of_change(&played[0].options, &played[1].options) } else { "" }
                 .into(),
-            homework: if lesson.is_homework { scenario.digest() } else { String::new() },
-            variant: digest_of(&given.collect::<String>()).to_string(),
+            homework: lesson.is_homework.then(|| ArticleHomework::of(lesson, &played)),
             sections,
             mistake: played.into_iter().find_map(|it| it.mistake).unwrap_or_default(),
         }
+    }
+}
+
+impl ArticleHomework {
+    fn of(lesson: &Lesson, played: &[Played<'_>]) -> Self {
+        let mut tasks: Vec<String> = Vec::new();
+        for (_, section) in lesson.tasks() {
+            let mut id = format!("{:016x}", played[section.run].digest_of_task(section));
+            // A file can ask the same twice.
+            while tasks.contains(&id) {
+                id.push('+');
+            }
+            tasks.push(id);
+        }
+        let given = played.iter().flat_map(|it| &it.options.given).map(ToString::to_string);
+        Self { tasks, logs: digest_of(&given.collect::<String>()).to_string() }
     }
 }
 

@@ -138,12 +138,15 @@ pub use shardscope_engine::{
 
 #[doc(hidden)]
 pub use self::{
-    article::{Article, ArticleGoal, ArticleQuestion, ArticleSection, ArticleStop, ArticleTask},
+    article::{
+        Article, ArticleGoal, ArticleHomework, ArticleQuestion, ArticleSection, ArticleStop,
+        ArticleTask,
+    },
     checker::LinearizabilityChecker,
     cluster::CommandResult,
     engine::{ReplayPlan, Session},
     exercise::{Check, Verdict, WithRule},
-    homework::{Homework, Marks},
+    homework::{Homework, Marks, StudentCopy, Submission, TaskWork, Variant},
     lesson::{Lesson, Prose, Truth},
     narrator::{CaptionTimes, Commentary, LessonView, Reading},
     observer::{

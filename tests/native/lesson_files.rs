@@ -84,6 +84,72 @@ fn a_mistake_names_its_line() {
     }
 }
 
+/// A lesson with one stop, and with this text below it.
+fn with_text(text: &str) -> String {
+    format!(
+        "# T\n\n## One\n\n```run\nafter 100 ms write 3 10\nafter 100 ms read 3\nwait 100 ms\n```\n\n{text}\n"
+    )
+}
+
+#[test]
+fn ordinary_markdown_loses_nothing() {
+    let words = |text: &str| {
+        let article = play(&with_text(text)).expect(text);
+        let all =
+            article.sections.into_iter().skip(1).flat_map(|it| [it.heading, it.body].concat());
+        shardscope_sim::Prose::caption(&all.collect::<Vec<_>>())
+    };
+    for (text, shown) in [
+        ("---\n## Two {value}\n\n```run\nwait 1 ms\n```\n\n---\n## Three", "Two 10Three"),
+        (
+            "$\\lfloor \\frac{n}{2} \\rfloor$ and $\\frac{time}{2}$",
+            "\\frac{n}{2} \\rfloor and \\frac{time}{2}",
+        ),
+        ("\\{n1, n2\\}, {n3}, \\{value\\} and {value}", "{n1, n2}, {n3}, {value} and 10"),
+        ("##\u{a0}Two\n\n~~~run\nwait 1 ms\n~~~", "Two"),
+        ("<!-- a note --> Shown.", "Shown."),
+        ("`<!-- code -->`", "<!-- code -->"),
+    ] {
+        assert!(words(text).contains(shown), "{text}: {}", words(text));
+    }
+    assert!(shardscope_sim::Lesson::is_lesson(&with_text("").replace("```", "~~~")));
+    let wrapped =
+        "```ask\nQ?\n- It reads\n  10\n  if reads 10\n- It reads\n  20\n  if reads 20\n```";
+    assert_eq!(right_answers(&play(&with_text(wrapped)).expect(wrapped)), ["It reads 10"]);
+}
+
+#[test]
+fn a_line_that_could_be_misread_is_refused() {
+    let ask = |lines: &str| format!("```ask\nQ?\n{lines}\n- b\n  if no leader\n```");
+    let goal = |lines: &str| format!("```goal\n- a\n  if no leader\n{lines}\n```");
+    // The marker stands at the end of the line that must be named.
+    for (text, reason) in [
+        (ask("- a\n  if leader n1\n  if reads 99¶"), "on one line"),
+        (ask("- a\n  if leader n1\n  and reads 99¶"), "on one line"),
+        (ask("- a\n  if n1 has entry 2\n  of term 9¶"), "on one line"),
+        (ask("- a\n  if leader n1\n  A reason.\n  If reads 99¶"), "belongs to no answer"),
+        (ask("- a\n  if leader n1\n-c¶\n  if reads 99"), "a space after"),
+        (ask("1. a\n  if leader n1¶\n- c\n  if leader n1"), "belongs to no answer"),
+        (ask("- a\n  It is the leader.¶\n  if leader n1"), "below the claim"),
+        (ask("> wait 200 s\n> wait 3600 s¶\n- a\n  if leader n1"), "five minutes"),
+        (goal("hint Try.\n  if reads 99¶"), "belongs to no answer"),
+        (goal("```\n\n```solution\npause n1 for 3600 s¶"), "five minutes"),
+        ("<img src=a>\n```ask¶\n```".into(), "empty line"),
+        ("    ```ask¶\n    ```".into(), "indented"),
+        ("##Two¶".into(), "a space after ##"),
+        ("Text <!-- a note¶\n\n<!-- another -->".into(), "end this comment"),
+        ("{vaule}¶".into(), "no figure"),
+    ] {
+        let text = with_text(&text);
+        let line = text.lines().position(|it| it.ends_with('¶')).expect("a marker") + 1;
+        let error = Scenario::parse(&text.replace('¶', "")).expect_err(&text).to_string();
+        assert!(
+            error.contains(&format!("line {line}:")) && error.contains(reason),
+            "{text}: {error}"
+        );
+    }
+}
+
 #[test]
 fn notes_of_the_author_do_not_reach_the_reader() {
     let noted =

@@ -10,10 +10,11 @@ use shardscope_sim::view::{
     Interruption, MarkedEvent, MessageDiagram, OperationsView, ScenarioView, View,
 };
 use shardscope_sim::{
-    Article, CommandReference, Commentary, CourseUnit, Futures, Homework, Key, Load, Marks, NodeId,
-    OPENRAFT_VERSION, Options, Outcome, Question, Reading, Recording, ReplayPlan, SOURCE_DIGEST,
-    Scenario, SceneDetails, Script, ScriptFile, SeekPlan, Session, ShardId, Simulation, StoredLog,
-    TestAssertions, VERSION, Verdict, WithRule,
+    Article, CommandReference, Commentary, CourseUnit, Futures, Homework, Key, Lesson, Load, Marks,
+    NodeId, OPENRAFT_VERSION, Options, Outcome, Question, Reading, Recording, ReplayPlan,
+    SOURCE_DIGEST, Scenario, SceneDetails, Script, ScriptFile, SeekPlan, Session, ShardId,
+    Simulation, StoredLog, StudentCopy, Submission, TestAssertions, VERSION, Variant, Verdict,
+    WithRule,
 };
 use wasm_bindgen::prelude::*;
 use web_sys::WorkerGlobalScope;
@@ -64,6 +65,12 @@ impl Engine {
     }
 }
 
+impl Engine {
+    fn scenario(&self) -> Result<Scenario, &'static str> {
+        Scenario::of(self.simulation().options()).ok_or("this run has no lesson")
+    }
+}
+
 impl Host for Engine {
     type Options = Options;
     type StartOptions = StartOptions;
@@ -107,11 +114,26 @@ impl Host for Engine {
         Scenario::of(self.simulation().options()).map(|it| it.setup_script()).unwrap_or_default()
     }
 
-    fn check_lesson(text: &str, seed: u64) -> Result<(), CallError> {
-        // A question without a right answer in one student's variant must not lock that student out.
-        let seed = if Homework::parse(text).is_ok() { DEFAULT_SEED } else { seed };
-        let mistake = Article::play(&Scenario::parse(text)?, seed).mistake;
-        if mistake.is_empty() { Ok(()) } else { Err(mistake.into()) }
+    fn options_of_lesson(text: &str, options: Options) -> Result<Options, CallError> {
+        let Ok(homework) = Homework::parse(text) else {
+            let scenario = Scenario::parse(text)?;
+            let is_copy = scenario.is_homework();
+            // A copy for students was checked in the variants that it gives out.
+            let mistake = if is_copy {
+                String::new()
+            } else {
+                Article::play(&scenario, options.seed).mistake
+            };
+            return if mistake.is_empty() { Ok(options) } else { Err(mistake.into()) };
+        };
+        // The page checks all variants in other workers, and starts their copy. For any other caller, one must do.
+        let mut mistakes: Vec<String> = Vec::new();
+        for seed in homework.seeds() {
+            if !mistakes.last().is_some_and(String::is_empty) {
+                mistakes.push(homework.mistake_in(seed));
+            }
+        }
+        Ok(Options { lesson: homework.for_students(&mistakes)?.text, ..options })
     }
 }
 
@@ -194,6 +216,16 @@ shardscope_engine::declare_calls! {
             CourseUnit::of_run(scenario).and_then(CourseUnit::text).map_or_else(|| lesson.clone(), Into::into)
         }
 
+        /// A student's variant of the run's homework, given the one in which they have worked.
+        fn variantOfStudent(&mut self, name: String, earlier: Option<Variant>) -> Variant {
+            self.scenario()?.variant_of(&name, earlier)
+        }
+
+        /// Reads a student's own submission of the run's homework. The caller restores the memory afterwards.
+        fn readSubmission(&mut self, json: String) -> Submission {
+            self.scenario()?.resume(&json)?
+        }
+
         /// Plays the run's lesson; `null` if it has no article. The caller restores the memory afterwards.
         fn article(&mut self) -> Option<Article> {
             let options = self.simulation().options();
@@ -202,7 +234,7 @@ shardscope_engine::declare_calls! {
 
         /// Replaces the run by another one of its lesson, with this seed. It repeats the attempt, unless that is empty.
         fn startLessonRun(&mut self, run: usize, seed: String, attempt: String) -> () {
-            let scenario = Scenario::of(self.simulation().options()).and_then(|it| it.with_run(run));
+            let scenario = self.scenario()?.with_run(run);
             let options = scenario.ok_or("this run has no such lesson")?.options(read_seed(&seed)?);
             // An attempt that no longer fits its exercise must not keep the reader from a new one.
             self.0 = match Some(attempt).filter(|it| !it.is_empty()).map(|it| Simulation::after_attempt(&options, &it)) {
@@ -364,14 +396,29 @@ shardscope_engine::declare_calls! {
             Session::from_text(&recording).map_or(String::new(), |it| it.0.run().simulation().options().scenario.clone())
         }
 
-        /// A script as it is, or a lesson as others get it: a homework without its solutions.
-        fn withoutSolutions(text: String) -> String {
-            Scenario::parse(&text).map_or(text.clone(), |it| it.shared_text().into())
+        /// The seeds of the variants of a teacher's homework; none for any other text.
+        fn variantSeeds(text: String) -> Vec<u64> {
+            Homework::parse(&text).map(|it| it.seeds()).unwrap_or_default()
         }
 
-        /// The seed of a student's variant.
-        fn seedOfName(name: String) -> String {
-            Homework::seed_of(&name).to_string()
+        /// The first mistake in one variant of a teacher's homework; '' if it has none.
+        fn mistakeInVariant(text: String, seed: u64) -> String {
+            Homework::parse(&text)?.mistake_in(seed)
+        }
+
+        /// The copy of a teacher's homework whose variants have these mistakes.
+        fn copyForStudents(text: String, mistakes: Vec<String>) -> StudentCopy {
+            Homework::parse(&text)?.for_students(&mistakes)?
+        }
+
+        /// A script as it is, or a lesson as others get it.
+        fn textForOthers(text: String) -> String {
+            if Lesson::is_lesson(&text) { Scenario::parse(&text)?.shared_text().into() } else { text }
+        }
+
+        /// The variant of a name without a list. Its seed is the same for each spelling of that name.
+        fn variantOfName(name: String) -> Variant {
+            Variant::of_name(&name)
         }
 
         /// Marks a submission against a teacher's file. With a reason, it gives the row of a broken one instead.

@@ -5,9 +5,9 @@ import { buttonById, byId } from '../dom.js';
 import { ReplayWorkers } from '../engine/replays.js';
 import { sentenceOf } from '../format.js';
 import { readText } from '../text-file.js';
-import { HAND_IN, pack } from './links.js';
+import { pack } from './links.js';
 import { pictureOf } from './pictures.js';
-import { openScript } from './script-links.js';
+import { openOwnScript } from './script-links.js';
 import { offerVersion } from './versions.js';
 
 /** @import { Session } from '../session.js' */
@@ -23,6 +23,11 @@ const EXTENSIONS = {
   mermaid: 'mmd',
 };
 
+/** Files that can have a submission, although their text does not show it. */
+const CONTAINERS = /\.(zip|eml|mbox|docx|odt)$/i;
+/** The marker of a submission, also in percent-encoding. */
+const SUBMISSION = /hand(-|%2D|%252D)in[=%]/i;
+
 /** Safari asks the user first and reads the file only then, so the URL must outlive the click. */
 const REVOKE_MS = 60_000;
 
@@ -30,10 +35,11 @@ const REVOKE_MS = 60_000;
  * @param {Store} store
  * @param {Session} session
  * @param {import('./captions.js').CaptionSteps} captions
+ * @param {import('./homework.js').Homework} homework
  * @param {import('./marking.js').Marking} marking
  * @param {(() => Promise<TestAssertions>) | null} chooseAssertions `null` if there is no Rust test to copy
  */
-export function wireFiles(store, session, captions, marking, chooseAssertions) {
+export function wireFiles(store, session, captions, homework, marking, chooseAssertions) {
   const dialog = byId('share-dialog');
   const input = /** @type {HTMLInputElement} */ (byId('open-file'));
   const span = /** @type {HTMLSelectElement} */ (byId('export-span'));
@@ -44,17 +50,23 @@ export function wireFiles(store, session, captions, marking, chooseAssertions) {
   const open = async (/** @type {File[]} */ all) => {
     dialog.hidePopover();
     const [file] = all;
-    if (!file || all.length > 1 || marking.dialog.open) return marking.add(all);
+    if (!file || all.length > 1 || CONTAINERS.test(file.name)) return marking.open(all);
     try {
       const text = await readText(file);
-      if (text.includes(HAND_IN) && !text.includes('```')) return await marking.add(all);
+      const isLesson = /^\s*(```|~~~)/m.test(text);
+      if (marking.dialog.open)
+        return await (isLesson && !SUBMISSION.test(text)
+          ? marking.choose(file)
+          : marking.open(all));
+      if (SUBMISSION.test(text) && !isLesson) {
+        const isStudent = store.state.article?.homework && !marking.isBuiltIn && !marking.file;
+        return await (isStudent ? homework.resume(file) : marking.open(all));
+      }
       if (!text.trim()) throw new Error(`${file.name} is empty.`);
       if (text.includes('\ufffd'))
         throw new Error(`${file.name} is not UTF-8 text: save it as UTF-8.`);
-      if (!/^\s*[[{]/.test(text)) await openScript(session, text);
+      if (!/^\s*[[{]/.test(text)) await openOwnScript(session, text, file.name);
       else offerVersion(store, await session.openRecording(text), `#${await pack(text)}`);
-      if (store.state.article?.homework && !/^\s*[[{]/.test(text))
-        marking.use({ name: file.name, text });
       store.set({ notice: `Opened ${file.name}` });
     } catch (error) {
       store.set({ problem: sentenceOf(error) });

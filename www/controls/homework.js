@@ -1,21 +1,23 @@
-// A student's work on a homework: the name, the answers and the moves. This browser keeps it for each name, and a link
-// hands it in.
+// A student's way through a homework: the name, the variant, the answers and the moves. A link or a file hands them in.
 
 import { copy } from '../clipboard.js';
+import { sentenceOf } from '../format.js';
 import { remember, remembered } from '../memory.js';
 import { goalOf, isOfCourse } from '../view/lesson.js';
 import { pageAddress } from './address.js';
 import { turnOf } from './exercise.js';
 import { save } from './files.js';
-import { HAND_IN, pack } from './links.js';
-import { scriptHash } from './script-links.js';
+import { HAND_IN, pack, unpack } from './links.js';
+import { fileForStudents } from './student-copy.js';
+import { StudentWork, timeNow } from './student-work.js';
+import { submissionsIn } from './submissions.js';
 
 /** @import { Session } from '../session.js' */
 /** @import { Store } from '../state.js' */
-/** @import { Article, State, Verdict } from '../types.d.ts' */
+/** @import { Article, State, Submission, Variant, Verdict } from '../types.d.ts' */
 
-/** The items of local storage: the last name, and after this prefix, a seed and a sheet, the work of a student. */
-const [NAME, WORK] = ['shardscope-student', 'shardscope-homework'];
+/** The item of local storage with the last name. */
+const NAME = 'shardscope-student';
 /** These come along when a name is pasted, and would choose another variant. */
 const INVISIBLE = /[\u00ad\u200b\u200e\u200f\u2060\ufeff]/g;
 
@@ -27,14 +29,6 @@ export function tasksOf({ sections }) {
   return sections.flatMap(({ task, goal }, i) => (task || goal ? i : []));
 }
 
-/**
- * The kinds of the tasks. A corrected text has the same ones, and keeps the work.
- * @param {Article} article
- */
-function shapeOf(article) {
-  return tasksOf(article).map((i) => article.sections[i]?.task?.answers.length ?? 0);
-}
-
 export class Homework {
   /**
    * @param {Store} store
@@ -44,15 +38,16 @@ export class Homework {
     this.store = store;
     this.session = session;
     this.name = remembered(NAME);
-    /** The seed of that name's variant; '' until it is known. */
-    this.seed = '';
     /** Whether the reader wants to enter another name. */
     this.isRenaming = false;
-    /** The item of storage that is loaded, and for each task what is handed in and whether that solves its goal. */
-    this.key = '';
-    this.loaded = '';
-    /** @type {{ work: string[], solved: boolean[] }} */
-    this.tasks = { work: [], solved: [] };
+    /** The work of that name on the homework on screen, and its variant; `null` until they are known. */
+    /** @type {{ work: StudentWork, variant: Variant } | null} */
+    this.own = null;
+    /** All work that this page has seen. The storage may have refused some of it. */
+    /** @type {StudentWork[]} */
+    this.seen = [];
+    /** The run for which `own` was last looked up. */
+    this.runId = 0;
     /** @type {Verdict | null} */
     this.noted = null;
     /** The link that the browser has refused to copy. */
@@ -62,24 +57,36 @@ export class Homework {
   /** Whether the run on screen is the variant of the student's name. */
   get hasBegun() {
     const { article, view } = this.store.state;
-    return Boolean(article?.homework) && view?.seed === this.seed && !this.isRenaming;
+    const { work, variant } = this.own ?? {};
+    const isOwn = work?.title === article?.title && view?.seed === String(variant?.seed);
+    return Boolean(article?.homework) && isOwn && !this.isRenaming;
+  }
+
+  /**
+   * The work on each task. A task is reopened if the student has only worked on another version of it.
+   * @returns {{ id: string, work: string, isSolved: boolean, isReopened: boolean }[]}
+   */
+  get tasks() {
+    const ids = this.store.state.article?.homework?.tasks ?? [];
+    const stored = this.own?.work.stored.tasks ?? {};
+    const earlier = Object.entries(stored).filter(([id, { work }]) => work && !ids.includes(id));
+    return ids.map((id, i) => {
+      const { work = '', isSolved = false } = stored[id] ?? {};
+      const isReopened = !stored[id] && earlier.some(([, { number }]) => number === i + 1);
+      return { id, work, isSolved, isReopened };
+    });
   }
 
   /** @param {State} state */
   update(state) {
     const { article, verdict } = state;
     if (!article?.homework) return;
-    if (this.name && !this.key) {
-      this.key = 'loading';
-      this.#findSeed();
+    if (this.name && state.runId !== this.runId && !state.isOpening) {
+      this.runId = state.runId;
+      // Another run may have replaced the homework meanwhile.
+      this.#lookUp(article).catch(() => {});
     }
-    if (!this.hasBegun) return;
-    const key = `${WORK} ${this.seed} ${article.variant} ${shapeOf(article)} ${article.title}`;
-    if (key !== this.key) {
-      this.key = key;
-      this.#change(() => {});
-    }
-    if (verdict && verdict !== this.noted) this.#note(verdict);
+    if (this.hasBegun && verdict && verdict !== this.noted) this.#note(verdict);
   }
 
   /** @param {Verdict} verdict of the moment on screen */
@@ -89,9 +96,10 @@ export class Homework {
     const { moves, attempt, isSolved, checks } = verdict;
     this.noted = verdict;
     if (moves.length === 0 || task < 0 || state.view?.timeNs !== state.headNs) return;
-    // Further moves do not spoil a solution, but a corrected goal can.
-    const isRefuted = attempt === this.tasks.work[task] && checks.every((it) => it.truth !== null);
-    if (isSolved || isRefuted || !this.tasks.solved[task]) this.set(task, attempt, isSolved);
+    // Further moves do not spoil a solution, but another version of ShardScope can.
+    const before = this.tasks[task];
+    const isRefuted = attempt === before?.work && checks.every((it) => it.truth !== null);
+    if (isSolved || isRefuted || !before?.isSolved) this.set(task, attempt, isSolved);
   }
 
   /** Pauses, and notes the moves so far, even if the page has not judged them yet. */
@@ -103,42 +111,79 @@ export class Homework {
     this.#note((await session.query('judge', [], [], false)).verdict);
   }
 
-  async #findSeed() {
-    this.seed = await this.session.query('seedOfName', this.name);
+  /**
+   * @param {string} name
+   * @param {Article} article
+   */
+  async #workOf(name, article) {
+    const { seed } = await this.session.query('variantOfName', name);
+    const known = this.seen.find((it) => it.student === seed && it.title === article.title);
+    const work = known ?? new StudentWork(seed, article.title);
+    if (!known) this.seen.push(work);
+    work.read();
+    const shape = tasksOf(article).map((i) => article.sections[i]?.task?.answers.length ?? 0);
+    for (const json of work.stored.variant ? [] : work.inFirstFormat(name, shape)) {
+      // Work on other logs belongs to another homework with this title.
+      const submission = await this.session.query('readSubmission', json).catch(() => null);
+      if (submission) work.add(submission);
+    }
+    return work;
+  }
+
+  /** @param {Article} article */
+  async #lookUp(article) {
+    const { name } = this;
+    const work = await this.#workOf(name, article);
+    const variant = await this.session.query('variantOfStudent', name, work.stored.variant);
+    if (name === this.name) this.own = { work, variant };
     this.store.set({});
+    return variant;
   }
 
   /** @param {string} name */
   async begin(name) {
-    [this.name, this.key] = [name.normalize().replaceAll(INVISIBLE, '').trim(), 'loading'];
+    const { article } = this.store.state;
+    if (!article) return;
+    this.name = name.normalize().replaceAll(INVISIBLE, '').trim();
     remember(NAME, this.name);
-    await this.#findSeed();
-    const first = this.store.state.article?.sections.find((it) => it.stop)?.stop;
-    await this.session.startLessonRun(0, first?.atNs ?? 0, '', this.seed);
+    const { seed } = await this.#lookUp(article);
+    await this.session.startLessonRun(0, null, '', String(seed));
     this.isRenaming = false;
     this.store.set({});
   }
 
   /**
+   * Continues from a submission that the student has saved.
+   * @param {File} file
+   */
+  async resume(file) {
+    const { store, session } = this;
+    try {
+      const [found, other] = await submissionsIn([file]);
+      const problem = other ? 'It has more than one submission.' : found?.problem;
+      if (problem || !found || !store.state.article) throw new Error(problem);
+      const submission = await session.query('readSubmission', await unpack(found.packed));
+      const isWhole = (await this.#workOf(submission.name, store.state.article)).add(submission);
+      await this.begin(submission.name);
+      const newer = 'This browser has newer work on some tasks, and keeps that';
+      store.set({ notice: isWhole ? `You continue from ${file.name}` : newer });
+    } catch (error) {
+      store.set({ problem: `You cannot continue from ${file.name}. ${sentenceOf(error)}` });
+    }
+  }
+
+  /**
    * @param {number} task
-   * @param {string} work the numbers of the chosen answers, or an attempt
+   * @param {string} work the digits of the chosen answers, or an attempt
    * @param {boolean} [isSolved]
    */
   set(task, work, isSolved = false) {
-    this.#change((tasks) => {
-      [tasks.work[task], tasks.solved[task]] = [work, isSolved];
-    });
-  }
-
-  /** @param {(tasks: Homework['tasks']) => void} change */
-  #change(change) {
-    // Another tab may have changed it. Without storage, only this page knows it.
-    const known = this.loaded === this.key ? this.tasks : { work: [], solved: [] };
-    this.tasks = JSON.parse(remembered(this.key) || JSON.stringify(known));
-    this.loaded = this.key;
-    change(this.tasks);
-    remember(this.key, JSON.stringify(this.tasks));
-    this.store.set({});
+    const id = this.tasks[task]?.id;
+    if (!id || !this.own) return;
+    const wasKept = this.own.work.isKept;
+    this.own.work.set(this.own.variant, id, { number: task + 1, work, isSolved });
+    const problem = 'This browser cannot keep your work. Press Save my file before you leave.';
+    this.store.set(wasKept && !this.own.work.isKept ? { problem } : {});
   }
 
   /**
@@ -148,17 +193,25 @@ export class Homework {
   attemptIn(run) {
     const { article } = this.store.state;
     if (!article || !this.hasBegun) return '';
-    const task = tasksOf(article).indexOf(goalOf(article, run));
-    return this.tasks.work[task] ?? '';
+    return this.tasks[tasksOf(article).indexOf(goalOf(article, run))]?.work ?? '';
   }
 
   async link() {
     await this.keep();
-    const { article } = this.store.state;
-    const time = `${new Date().toISOString().slice(0, 16).replace('T', ' ')} UTC`;
-    const work = (article ? tasksOf(article) : []).map((_, task) => this.tasks.work[task] ?? '');
-    const { title, homework: file, variant } = article ?? {};
-    const submission = { homework: 1, title, file, variant, name: this.name, time, work };
+    const { state } = this.store;
+    if (!this.own || !state.article) throw new Error('Enter your name first.');
+    this.own.work.read();
+    /** @type {Submission} */
+    const submission = {
+      homework: 2,
+      engine: state.versions?.engine ?? '',
+      title: state.article.title,
+      isPractice: isOfCourse(state),
+      name: this.name,
+      variant: this.own.variant,
+      time: timeNow(),
+      tasks: this.tasks.map(({ id, work, isSolved }) => ({ id, work, isSolved })),
+    };
     return pageAddress() + HAND_IN + (await pack(JSON.stringify(submission)));
   }
 
@@ -166,10 +219,14 @@ export class Homework {
     save(new Blob([`${await this.link()}\n`]), `homework ${this.name}.txt`);
   }
 
+  /** The run on screen has only the students' copy. */
   async linkForStudents() {
-    const { state } = this.store;
-    if (isOfCourse(state)) return `${pageAddress()}#scenario=${state.article?.runs[0]}`;
-    return pageAddress() + (await scriptHash(this.session, await this.session.query('lessonFile')));
+    return `${pageAddress()}#script=${await pack(await this.session.query('lessonFile'))}`;
+  }
+
+  async saveForStudents() {
+    const { text, ending } = await fileForStudents(await this.session.query('lessonFile'));
+    save(new Blob([text]), `${this.store.state.article?.title} (for students).${ending}`);
   }
 
   /** @param {Promise<string>} link */

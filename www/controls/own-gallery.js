@@ -4,7 +4,7 @@ import { sentenceOf } from '../format.js';
 import { html, nothing } from '../vendor/lit-html.js';
 import { showScript } from './editor.js';
 import { deleteScenario, ownScenarios, saveScenario } from './own-scenarios.js';
-import { openScript, scriptHash } from './script-links.js';
+import { openOwnScript, scriptHash } from './script-links.js';
 
 /** @import { Session } from '../session.js' */
 /** @import { Store } from '../state.js' */
@@ -48,14 +48,14 @@ export class OwnGallery {
    * @param {number} at
    */
   async #drawCard({ title, script }, at) {
-    const hash = await scriptHash(this.session, script);
     // A script with a mistake still gets its card, so that it can be changed.
+    const hash = await scriptHash(this.session, script).catch(() => '#');
     const caption = await this.session.query('firstCaption', script).catch(() => '');
     const isCurrent = hash === `#script=${this.store.state.startOptions?.script}`;
     const run = (/** @type {Event} */ event) => {
       event.preventDefault();
       this.dialog.close();
-      this.#orShowProblem(() => openScript(this.session, script));
+      this.#orShowProblem(() => openOwnScript(this.session, script, title));
     };
     const edit = () => {
       this.dialog.close();

@@ -4,6 +4,7 @@
 import { isOwnApplication } from '../engine/embedded.js';
 import { showScript } from './editor.js';
 import { pack, unpack } from './links.js';
+import { studentCopyOf } from './student-copy.js';
 
 /** @import { Session } from '../session.js' */
 /** @typedef {Parameters<Session['startScript']>[2]} StartOptions */
@@ -19,17 +20,17 @@ const FETCH_MS = 15_000;
  * @param {string} script
  */
 export async function scriptHash(session, script) {
-  return `#script=${await packShared(session, script)}`;
+  return `#script=${await pack(await textForOthers(session, script))}`;
 }
 
 /**
- * No address has the solutions of a homework.
+ * No address and no run has more of a homework than the students' copy.
  * @param {Session} session
  * @param {string} script
  */
-async function packShared(session, script) {
-  const isLesson = script.includes('```') && !isOwnApplication();
-  return pack(isLesson ? await session.query('withoutSolutions', script) : script);
+async function textForOthers(session, script) {
+  if (isOwnApplication()) return script;
+  return (await studentCopyOf(session, script))?.text ?? session.query('textForOthers', script);
 }
 
 /**
@@ -43,7 +44,36 @@ async function packShared(session, script) {
 export async function openScript(session, script, file = '', options = {}) {
   if (script.length > SCRIPT_MAX) throw new Error('This script is too long: the limit is 100 KB.');
   showScript(script);
-  await session.startScript(script, file ? `?${file}` : await packShared(session, script), options);
+  const text = await textForOthers(session, script);
+  await session.startScript(text, file ? `?${file}` : await pack(text), options);
+}
+
+/**
+ * As `openScript`, for a text that the reader has chosen.
+ * @param {Session} session
+ * @param {string} text
+ * @param {string} name of its file
+ */
+export async function openOwnScript(session, text, name) {
+  if (text.length <= SCRIPT_MAX) showScript(text);
+  if (!(await openOwnHomework(session, text, name))) await openScript(session, text);
+}
+
+/**
+ * Runs a text of the reader's own, if it is a teacher's homework. Submissions are then marked against it.
+ * @param {Session} session
+ * @param {string} text
+ * @param {string} name of its file
+ * @returns {Promise<boolean>} whether it is one
+ * @throws {Error} as `openScript`
+ */
+export async function openOwnHomework(session, text, name) {
+  const copy = isOwnApplication() ? null : await studentCopyOf(session, text);
+  if (!copy) return false;
+  await session.startScript(copy.text, await pack(copy.text));
+  const title = session.store.state.article?.title ?? '';
+  session.store.set({ ownHomework: { name, text, title, copy } });
+  return true;
 }
 
 /**

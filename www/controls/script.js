@@ -59,6 +59,8 @@ export function wireScript(session) {
     // The new run is no classroom, so the script itself must prepare one.
     if (fromStart && isClassroom(session.store.state))
       editor.value = await session.query('completeScript', editor.value, null);
+    const links = fromStart && /```|~~~/.test(editor.value) && (await import('./script-links.js'));
+    if (links && (await links.openOwnHomework(session, editor.value, 'the Script tab'))) return;
     noteTry(await session.runScript(editor.value, fromStart));
   };
   const start = (/** @type {boolean} */ fromStart) =>

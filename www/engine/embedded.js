@@ -60,8 +60,52 @@ export function embeddedFirstView() {
  */
 export function embeddedSource() {
   if (isOwnApplication()) return OWN_APPLICATION;
-  const text = atob(block('embedded-engine').trim());
+  return isSingleFile() ? bytesOf('embedded-engine') : null;
+}
+
+/** The address of the bindings that find submissions, and their module, if the page is a single file. */
+export function embeddedFinder() {
+  if (!isSingleFile()) return null;
+  const script = new Blob([block('embedded-finder')], { type: 'text/javascript' });
+  return { script: URL.createObjectURL(script), module: unzip(bytesOf('embedded-finder-module')) };
+}
+
+/** @param {string} id of a block in Base64 */
+function bytesOf(id) {
+  const text = atob(block(id).trim());
   const bytes = new Uint8Array(text.length);
   for (let i = 0; i < bytes.length; i += 1) bytes[i] = text.charCodeAt(i);
-  return text ? bytes.buffer : null;
+  return bytes.buffer;
+}
+
+/** @param {ArrayBuffer} gzipped */
+export function unzip(gzipped) {
+  const stream = new Blob([gzipped]).stream().pipeThrough(new DecompressionStream('gzip'));
+  return new Response(stream).arrayBuffer();
+}
+
+/** Whether this page is the single file that contains the engine. */
+export function isSingleFile() {
+  return document.getElementById('embedded-engine') !== null;
+}
+
+/** That file as it was opened, before the page has drawn anything into it. */
+/** @type {HTMLElement | null} */
+let original = null;
+
+/** Keeps the single file for `singleFileWith`, and opens the run that it names. This must come before all drawing. */
+export function openSingleFile() {
+  if (!isSingleFile()) return;
+  original = /** @type {HTMLElement} */ (document.documentElement.cloneNode(true));
+  if (original.dataset.opens && !location.hash)
+    history.replaceState(history.state, '', original.dataset.opens);
+}
+
+/**
+ * The text of a single file that opens a link's fragment by itself; '' if this page is no single file.
+ * @param {string} hash
+ */
+export function singleFileWith(hash) {
+  original?.setAttribute('data-opens', hash);
+  return original ? `<!doctype html>\n${original.outerHTML}` : '';
 }

@@ -53,17 +53,21 @@ export const QUERIES = /** @type {const} */ ({
   ],
   wasm: [
     'course',
+    'copyForStudents',
     'currentLoad',
     'lessonFile',
     'mark',
     'markTable',
-    'seedOfName',
+    'mistakeInVariant',
     'smallClusterLogs',
-    'withoutSolutions',
     'recentKeys',
     'rustTest',
     'startingLogs',
     'testAssertions',
+    'textForOthers',
+    'variantOfName',
+    'variantOfStudent',
+    'variantSeeds',
   ],
 });
 
@@ -101,7 +105,7 @@ export class EngineHost {
   /**
    * Starts a run of this lesson.
    * @param {number} index
-   * @param {number} atNs
+   * @param {number | null} atNs `null` for its first stop
    * @param {string} attempt the reader's earlier moves in its exercise, or ''
    * @param {string} seed
    */
@@ -109,9 +113,16 @@ export class EngineHost {
     const before = this.#now.run;
     const article = seed === before.seed ? before.article : null;
     const { run } = this.#begin(() => this.#engine.startLessonRun(index, seed, attempt), article);
-    return this.#goTo({
-      at: run.position.headNs > 0 ? run.playback.head(null) : { to: 'time', at: atNs },
-    });
+    if (run.position.headNs > 0) return this.#goTo({ at: run.playback.head(null) });
+    return this.#goTo({ at: atNs === null ? null : { to: 'time', at: atNs } });
+  }
+
+  /**
+   * Reads a student's own submission of this homework.
+   * @param {string} json
+   */
+  readSubmission(json) {
+    return this.#now.run.inCopy(() => this.#engine.readSubmission(json));
   }
 
   /** @param {string} name */

@@ -1,6 +1,7 @@
 // Loads the source of the run, usually the engine's WebAssembly module. Used by host.js.
 
 import { sentenceOf } from '../format.js';
+import { unzip } from './embedded.js';
 import { Keyframes } from './keyframes.js';
 
 /** @import { EngineModule } from '../types.d.ts' */
@@ -63,12 +64,6 @@ async function download(address) {
   const response = await fetch(address).catch(() => null);
   if (response?.ok) return response.text();
   throw new Error('This lesson could not be loaded: check the network, and try again.');
-}
-
-/** @param {ArrayBuffer} gzipped */
-function unzip(gzipped) {
-  const stream = new Blob([gzipped]).stream().pipeThrough(new DecompressionStream('gzip'));
-  return new Response(stream).arrayBuffer();
 }
 
 /** @param {Awaited<ReturnType<EngineModule['default']>>} exports */

@@ -81,6 +81,10 @@ export declare class Engine {
   smallClusterLogs(): Array<StoredLog>;
   /** The file of the run's lesson. */
   lessonFile(): string;
+  /** A student's variant of the run's homework, given the one in which they have worked. */
+  variantOfStudent(name: string, earlier: Variant | null): Variant;
+  /** Reads a student's own submission of the run's homework. The caller restores the memory afterwards. */
+  readSubmission(json: string): Submission;
   /** Plays the run's lesson; `null` if it has no article. The caller restores the memory afterwards. */
   article(): Article | null;
   /** Replaces the run by another one of its lesson, with this seed. It repeats the attempt, unless that is empty. */
@@ -179,10 +183,16 @@ export declare class Engine {
   addFile(path: string, text: string): null;
   /** The name of the scenario of a saved, a shared or a recorded run; '' if it has none. */
   scenarioOf(recording: string): string;
-  /** A script as it is, or a lesson as others get it: a homework without its solutions. */
-  withoutSolutions(text: string): string;
-  /** The seed of a student's variant. */
-  seedOfName(name: string): string;
+  /** The seeds of the variants of a teacher's homework; none for any other text. */
+  variantSeeds(text: string): Array<number>;
+  /** The first mistake in one variant of a teacher's homework; '' if it has none. */
+  mistakeInVariant(text: string, seed: number): string;
+  /** The copy of a teacher's homework whose variants have these mistakes. */
+  copyForStudents(text: string, mistakes: Array<string>): StudentCopy;
+  /** A script as it is, or a lesson as others get it. */
+  textForOthers(text: string): string;
+  /** The variant of a name without a list. Its seed is the same for each spelling of that name. */
+  variantOfName(name: string): Variant;
   /** Marks a submission against a teacher's file. With a reason, it gives the row of a broken one instead. */
   mark(file: string, source: string, json: string, reason: string): [Array<string>, Array<string>];
   /** These rows as a table with a head, and as a CSV file. */
@@ -220,10 +230,8 @@ export type Article = {
   switch: string,
   /** The name of the planted bug or the option that takes a rule out; empty if the switch is a choice. */
   rule: string,
-  /** If it is a homework, what tells the versions of its file apart; otherwise empty. */
-  homework: string,
-  /** What tells the logs of its variants apart. */
-  variant: string,
+  /** What a student's work refers to, if it is a homework. */
+  homework: ArticleHomework | null,
   /** Its text. */
   sections: Array<ArticleSection>,
   /** The first thing that has not gone as the file says; empty if all did. */
@@ -240,6 +248,13 @@ export type ArticleGoal = {
   hint: string,
   /** The moves of the file's solution; empty without one, and in a homework. */
   solution: Array<string>, };
+
+export type ArticleHomework = {
+  /** The identity of each task: a digest of its words and of the run that leads to it. It is the same in the teacher's
+ * file and in the students' copy. */
+  tasks: Array<string>,
+  /** The digest of all given logs, by which format 1 of a submission names its variant. */
+  logs: string, };
 
 export type ArticleQuestion = {
   /** Its words. */
@@ -282,6 +297,8 @@ export type ArticleTask = {
   text: string,
   /** Those of each answer. */
   answers: Array<string>,
+  /** The digit that stands for each answer in a submission. It does not depend on the answer's position. */
+  digits: string,
   /** With given logs, the terms in each at this stop. A small stage shows only their ends. */
   logs: Array<Array<number>>,
   /** Whether the reader ticks all right answers. */
@@ -1915,6 +1932,40 @@ export type StoredLog = {
   /** Whether it votes, as far as it knows. */
   votes: boolean, };
 
+export type StudentCopy = {
+  /** A lesson with only what a student's page shows and runs. */
+  text: string,
+  /** Says how many variants work, and why another one does not. */
+  aboutVariants: string,
+  /** The line and the first words of each text of the teacher's file that it lacks. */
+  leftOut: Array<[number, string]>, };
+
+export type Submission = {
+  /** Its format. */
+  homework: number,
+  /** Names the engine that the student's page had; empty if that is unknown. */
+  engine: string,
+  /** The title of the homework. */
+  title: string,
+  /** Whether the page has offered the right answers. */
+  isPractice: boolean,
+  /** The student's name or number. */
+  name: string,
+  /** The student's variant. */
+  variant: Variant,
+  /** When the student has made it, by their own clock, such as `2027-01-09 14:05 UTC`. */
+  time: string,
+  /** Every task that the student had, in their order. */
+  tasks: Array<TaskWork>, };
+
+export type TaskWork = {
+  /** The [identity](crate::ArticleHomework::tasks) of the task. */
+  id: string,
+  /** Nothing, the [digits](crate::ArticleTask::digits) of the chosen answers, or an [attempt](crate::Verdict::attempt). */
+  work: string,
+  /** Whether the student's page has found that the attempt meets the goals. This alone earns no point. */
+  isSolved: boolean, };
+
 export type TestAssertions = {
   /** No property is violated. */
   noViolation: boolean,
@@ -1940,6 +1991,13 @@ export type Traffic = {
 export type Trouble = "down" | "paused" | "cut_off" | "unreachable" | "disk_full" | "disk_stuck" | "no_data" | "apply_stuck" | "snapshot_stuck";
 
 export type Truth = "true" | "false" | "undecided";
+
+export type Variant = {
+  /** The seed of all runs. */
+  seed: number,
+  /** The variants among which the name has chosen, one in each bit. With none, the seed comes from the name alone, as in
+ * the course's practice sheet. */
+  among: number, };
 
 export type Verdict = {
   /** One for each claim or goal. */

@@ -64,7 +64,8 @@ export class ArticleView {
       turn >= 0 && state.playing,
       state.detour,
       homework.hasBegun,
-      homework.tasks,
+      homework.own?.work.stored,
+      state.ownHomework,
       homework.uncopied,
     ];
     const [seen, before] = [[article, place, isReading, answers, ...ofTasks], this.seen];
@@ -131,7 +132,7 @@ export class ArticleView {
         ${isClosed ? nothing : this.#drawTask(state, article, i)}`;
     };
     if (article.homework)
-      return html`<h2>${title}</h2>${sections.slice(0, 1).map(drawSection)}${drawName(homework)}
+      return html`<h2>${title}</h2>${this.marking.isBuiltIn ? html`<p class="paper">For practice: you can check your answers</p>` : nothing}${sections.slice(0, 1).map(drawSection)}${drawName(homework)}
         ${homework.hasBegun ? sections.map((it, i) => (i > 0 ? drawSection(it, i) : nothing)) : nothing}
         ${drawHandIn(article, homework, this.marking)}`;
     return html`<h2>${title}</h2>${paper ? html`<p class="paper">${paper}</p>` : nothing}
@@ -155,10 +156,10 @@ export class ArticleView {
     const { homework } = steps;
     const startAgain = async () => {
       await steps.startAgain();
-      if (homework.hasBegun && !homework.tasks.solved[number]) homework.set(number, '');
+      if (homework.hasBegun && !homework.tasks[number]?.isSolved) homework.set(number, '');
     };
     const isKept =
-      homework.hasBegun && homework.tasks.solved[number] && state.verdict?.isSolved === false;
+      homework.hasBegun && homework.tasks[number]?.isSolved && state.verdict?.isSolved === false;
     return html`${drawGoal(goal, state, this.exercise, startAgain)}${isKept ? html`<p class="paper">You will hand in your earlier solution.</p>` : nothing}`;
   }
 

@@ -3,11 +3,14 @@
 import { tasksOf } from '../controls/homework.js';
 import { fieldOf } from '../dom.js';
 import { hue, nodeName } from '../format.js';
-import { html, nothing } from '../vendor/lit-html.js';
+import { html, live, nothing } from '../vendor/lit-html.js';
+import { drawTeacher } from './teacher.js';
 
 /** @import { Homework } from '../controls/homework.js' */
 /** @import { Marking } from '../controls/marking.js' */
 /** @import { Article, ArticleTask } from '../types.d.ts' */
+
+const NOT_KEPT = html`<p class="wrong" role="status">This browser cannot keep your work. Press <b>Save my file</b> before you leave, and continue from that file.</p>`;
 
 /** @param {Homework} homework */
 export function drawName(homework) {
@@ -16,14 +19,32 @@ export function drawName(homework) {
     homework.store.set({});
   };
   if (homework.hasBegun)
-    return html`<p class="student">For <b>${homework.name}</b>. <button type="button" class="link" @click=${rename}>Change the name</button></p>`;
+    return html`<p class="student">For <b>${homework.name}</b>. <button type="button" class="link" @click=${rename}>Change the name</button></p>${drawWarnings(homework)}`;
   const begin = (/** @type {SubmitEvent} */ event) => {
     event.preventDefault();
     homework.begin(String(new FormData(/** @type {HTMLFormElement} */ (event.target)).get('name')));
   };
+  const resume = (/** @type {Event} */ event) => {
+    const field = fieldOf(event);
+    const [file] = field.files ?? [];
+    if (file) homework.resume(file);
+    // So that the same file can be chosen again.
+    field.value = '';
+  };
   return html`<form class="ask" @submit=${begin}><p><label for="student">Your name or student number</label></p>
     <input id="student" name="name" required maxlength="100" pattern=".*\\S.*" autocomplete="off" .value=${homework.name}><button type="submit">Begin</button>
-    <div class="soft">It chooses your variant, so a change begins another one. This browser keeps your work.</div></form>`;
+    <div class="soft">It chooses your variant, so a change begins another one. This browser keeps your work.</div>
+    <label class="button">Continue from my file<input type="file" class="hidden" @change=${resume}></label></form>`;
+}
+
+/**
+ * What the student must know before they rely on their work.
+ * @param {Homework} homework
+ */
+function drawWarnings({ tasks, own }) {
+  const reopened = tasks.flatMap((it, i) => (it.isReopened ? i + 1 : []));
+  const changed = html`<p class="wrong" role="status">Your teacher has changed ${reopened.length > 1 ? 'tasks' : 'task'} ${reopened.join(', ')}. Do ${reopened.length > 1 ? 'them' : 'it'} again, and hand in anew.</p>`;
+  return [reopened.length > 0 ? changed : nothing, own?.work.isKept ? nothing : NOT_KEPT];
 }
 
 /** @param {number[][]} logs */
@@ -41,8 +62,8 @@ export function drawLogs(logs) {
  * @param {number} index among the tasks
  * @param {Homework} homework
  */
-export function drawTask({ text, answers, takesSeveral }, index, homework) {
-  const chosen = homework.tasks.work[index] ?? '';
+export function drawTask({ text, answers, digits, takesSeveral }, index, homework) {
+  const chosen = homework.tasks[index]?.work ?? '';
   const choose = (/** @type {Event} */ event) => {
     const { value, checked } = fieldOf(event);
     const others = takesSeveral ? chosen.replace(value, '') : '';
@@ -50,7 +71,7 @@ export function drawTask({ text, answers, takesSeveral }, index, homework) {
   };
   return html`<fieldset class="task"><legend>${index + 1}. ${text}${takesSeveral ? html` <span class="soft">Tick all that apply.</span>` : nothing}</legend>${answers.map(
     (words, i) =>
-      html`<label><input type=${takesSeveral ? 'checkbox' : 'radio'} name="task-${index}" value=${i + 1} .checked=${chosen.includes(`${i + 1}`)} @change=${choose}>${words}</label>`,
+      html`<label><input type=${takesSeveral ? 'checkbox' : 'radio'} name="task-${index}" value=${digits.charAt(i)} .checked=${live(chosen.includes(digits.charAt(i)))} @change=${choose}>${words}</label>`,
   )}</fieldset>`;
 }
 
@@ -64,10 +85,10 @@ export function drawProgress(article, run, { tasks }) {
   const own = tasksOf(article).flatMap((section, i) => {
     const { run: its, goal } = article.sections[section] ?? {};
     const state = goal
-      ? tasks.solved[i]
+      ? tasks[i]?.isSolved
         ? 'solved'
         : 'not solved'
-      : tasks.work[i]
+      : tasks[i]?.work
         ? 'answered'
         : 'not answered';
     return its === run ? `Task ${i + 1}: ${state}` : [];
@@ -83,14 +104,13 @@ export function drawProgress(article, run, { tasks }) {
 export function drawHandIn(article, homework, marking) {
   const { tasks, uncopied } = homework;
   const left = tasksOf(article).flatMap((section, i) =>
-    (article.sections[section]?.goal ? tasks.solved[i] : tasks.work[i]) ? [] : i + 1,
+    (article.sections[section]?.goal ? tasks[i]?.isSolved : tasks[i]?.work) ? [] : i + 1,
   );
-  const check = async () =>
-    marking.open([{ name: 'this page', text: await homework.link() }], true);
+  const check = async () => marking.open([new File([await homework.link()], 'this page')], true);
   const forStudent = html`<div class="goal" id="hand-in" tabindex="-1" role="group" aria-label="Hand in">
-    <p><b>Hand in</b> your name, answers and moves. ${left.length > 0 ? `Still open: ${left.join(', ')}.` : 'All tasks are done.'} After a change, hand in anew.</p>
+    <p><b>Hand in</b> your name, answers and moves. ${left.length > 0 ? `Still open: ${left.join(', ')}.` : 'All tasks are done.'} After a change, hand in anew. Keep your file: you can continue from it in any browser.</p>${drawWarnings(homework)}
     <p class="row"><button type="button" @click=${() => homework.copy(homework.link())}>Copy my link</button><button type="button" @click=${() => homework.saveFile()}>Save my file</button>${marking.isBuiltIn ? html`<button type="button" aria-haspopup="dialog" @click=${check}>Check my answers</button>` : nothing}</p></div>`;
   return html`${homework.hasBegun ? forStudent : nothing}
-    <details class="teacher"><summary>For the teacher</summary><p class="row"><button type="button" @click=${() => homework.copy(homework.linkForStudents())}>Copy the link for students</button><button type="button" aria-haspopup="dialog" @click=${() => marking.open([])}>Mark submissions</button></p></details>
+    ${drawTeacher(article, homework, marking)}
     ${uncopied ? html`<input class="link-field" readonly aria-label="Link" .value=${uncopied} @focus=${(/** @type {Event} */ event) => fieldOf(event).select()}>` : nothing}`;
 }

@@ -22,6 +22,8 @@ const PACKAGE: &str = "xtask-page";
 const BINDINGS: &str = "bindings";
 const ENGINE_PACKAGE: &str = "shardscope-web";
 const CLIENTS: &str = "shardscope-clients";
+/// The module that finds submissions in files. It has a folder of its own beside the engine.
+const SUBMISSIONS: &str = "shardscope-submissions";
 
 /// Keeps the published module within its budget, at some cost in speed. These flags follow those of
 /// `.cargo/config.toml`, and so replace them.
@@ -67,9 +69,10 @@ fn engine(project: &Project, build: Build, to: &Path) -> Result<()> {
     rust::set_up_wasm()?;
     let host = rust::host()?;
     let package = if build == Build::Development { PACKAGE } else { ENGINE_PACKAGE };
-    let for_web = ["--profile", build.profile(), "--package", package, "--target", WASM];
+    let packages = ["--package", package, "--package", SUBMISSIONS];
+    let for_web = [&packages[..], &["--profile", build.profile(), "--target", WASM]].concat();
     let run = |more: &[&str]| {
-        process::run(&cargo_build(project, &[&for_web, more].concat()), "cargo build")
+        process::run(&cargo_build(project, &[&for_web[..], more].concat()), "cargo build")
             .context("the page's engine does not build")
     };
     step::step("the engine", || {
@@ -85,6 +88,12 @@ fn engine(project: &Project, build: Build, to: &Path) -> Result<()> {
         built
     })?;
     write_module(project, &module(project, build, package), ENGINE_PACKAGE, to)?;
+    write_module(
+        project,
+        &module(project, build, SUBMISSIONS),
+        SUBMISSIONS,
+        &to.join("submissions"),
+    )?;
     // The engine fetches a lesson's file when it starts that lesson.
     copy_folder(&project.root.join(COURSE), &to.join(COURSE))
 }

@@ -8,6 +8,8 @@ use anyhow::{Context, Result};
 
 /// The engine's wasm module, relative to the page's folder.
 pub const ENGINE: &str = "pkg/shardscope_web_bg.wasm";
+/// The module that finds submissions in files, without the ending `.js` of its bindings or `_bg.wasm`.
+pub const SUBMISSIONS: &str = "pkg/submissions/shardscope_submissions";
 /// The folder of the lessons' files in the checkout, and of their copies beside the engine.
 pub const COURSE: &str = "course";
 

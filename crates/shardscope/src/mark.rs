@@ -1,25 +1,19 @@
 //! `shardscope mark`: finds the submissions in files and folders, and prints their marks.
 
 use std::fs;
-use std::io::Read as _;
 use std::panic::catch_unwind;
 use std::path::{Path, PathBuf};
 
-use base64::Engine as _;
-use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use clap::Args;
-use flate2::read::DeflateDecoder;
+use shardscope_io::read_at_most;
 use shardscope_sim::replay_study::in_parallel;
 use shardscope_sim::{Homework, Marks};
+use shardscope_submissions::{FILE_MAX, Found, find};
 
 use crate::outputs::check_outputs;
 use crate::progress::with_progress;
 use crate::text_file::read_text;
 
-/// What precedes a submission in its link.
-const LINK: &str = "#hand-in=";
-/// No submission inflates to more bytes.
-const JSON_MAX: u64 = 16 << 20;
 /// Course platforms export a folder for each student. The limit also ends a loop of links.
 const DEPTH_MAX: usize = 4;
 
@@ -28,7 +22,7 @@ const DEPTH_MAX: usize = 4;
 pub struct MarkArgs {
     /// Your own file of the homework
     homework: PathBuf,
-    /// The students' files, folders of them, or text files with any number of their links
+    /// The students' files or mails, folders or zip archives of them, or lists of their links
     #[arg(required = true)]
     submissions: Vec<PathBuf>,
     /// Also write the table to this file, for a spreadsheet
@@ -58,10 +52,11 @@ pub fn run(args: &MarkArgs) -> Result<(), String> {
     if found.is_empty() {
         return Err("these folders have no files".into());
     }
-    let mark = |(source, json): &(String, Result<String, String>)| {
+    let mark = |found: &Found| {
         // A homework cannot be shared between threads.
-        let homework = || Homework::parse(&text).expect("it was read before");
-        let marked = json.clone().and_then(|json| {
+        let (homework, source) =
+            (|| Homework::parse(&text).expect("it was read before"), &found.source);
+        let marked = found.json().and_then(|json| {
             catch_unwind(|| homework().mark(source, &json))
                 .map_err(|_| "These moves make the cluster panic.".into())
         });
@@ -94,36 +89,12 @@ fn collect(path: &Path, depth: usize, files: &mut Vec<PathBuf>) -> std::io::Resu
     entries.iter().try_for_each(|it| collect(it, depth + 1, files))
 }
 
-/// The source of each link in a file, and its JSON or why it has none.
-fn submissions_in(path: &Path) -> Vec<(String, Result<String, String>)> {
+fn submissions_in(path: &Path) -> Vec<Found> {
     let name = path.display().to_string();
-    let text = match read_text(path) {
-        Ok(text) => text,
-        Err(reason) => return vec![(name, Err(format!("It cannot be read: {reason}.")))],
-    };
-    let mut links: Vec<(usize, &str)> = Vec::new();
-    for (number, line) in (1..).zip(text.lines()) {
-        for rest in line.split(LINK).skip(1) {
-            let packed =
-                rest.split(|it: char| !it.is_ascii_alphanumeric() && it != '-' && it != '_').next();
-            // A web page has a link both as its address and as its text.
-            links.extend(
-                packed.filter(|new| links.iter().all(|it| it.1 != *new)).map(|it| (number, it)),
-            );
-        }
+    match read_at_most(path, FILE_MAX) {
+        Ok(bytes) => find(&name, &bytes),
+        Err(reason) => vec![Found::broken(&name, &format!("It cannot be read: {reason}."))],
     }
-    match links[..] {
-        [] => vec![(name, Err("It has no link of a submission.".into()))],
-        [(_, packed)] => vec![(name, unpack(packed))],
-        _ => links.iter().map(|(line, it)| (format!("{name}, line {line}"), unpack(it))).collect(),
-    }
-}
-
-fn unpack(packed: &str) -> Result<String, String> {
-    let (bytes, mut json) = (URL_SAFE_NO_PAD.decode(packed).ok(), String::new());
-    let read = bytes
-        .and_then(|it| DeflateDecoder::new(&it[..]).take(JSON_MAX).read_to_string(&mut json).ok());
-    read.map(|_| json).ok_or_else(|| "Its link is damaged, or cut off.".into())
 }
 
 fn print_table(table: &[Marks], has_details: bool) {
@@ -132,7 +103,7 @@ fn print_table(table: &[Marks], has_details: bool) {
     let widths: Vec<usize> = (0..table[0].0.len()).map(width).collect();
     for (row, details) in table {
         let cells = row.iter().zip(&widths).map(|(cell, width)| format!("{cell:width$}"));
-        println!("{}", cells.collect::<Vec<_>>().join("  ").replace(['\n', '\t'], " ").trim_end());
+        println!("{}", cells.collect::<Vec<_>>().join("  ").trim_end());
         for (number, text) in (1..).zip(details).filter(|_| has_details) {
             println!("  {number:>2}. {text}");
         }

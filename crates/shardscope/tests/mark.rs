@@ -16,6 +16,7 @@ fn each_submission_gets_a_row_and_no_input_is_overwritten() {
     write("in/ada/mail.txt", &utf16.encode_utf16().flat_map(u16::to_le_bytes).collect::<Vec<_>>());
     write("in/cut.txt", &LINK.as_bytes()[..LINK.len() - 40]);
     write("in/.hidden", b"");
+    write("in/list.csv", &[b"Zo\xeb;", LINK.as_bytes()].concat());
     let mark = |csv| {
         let mut command = Command::new(env!("CARGO_BIN_EXE_shardscope"));
         let arguments = ["mark", "sheet.md", "in", "--csv", csv];
@@ -25,7 +26,8 @@ fn each_submission_gets_a_row_and_no_input_is_overwritten() {
     assert!(!mark("in/cut.txt"));
     assert!(mark("marks.csv"));
     let csv = fs::read_to_string(folder.path().join("marks.csv")).expect("it was written");
-    let [_, broken, ada] = csv.lines().collect::<Vec<_>>()[..] else { panic!("{csv}") };
+    let [_, broken, ada, listed] = csv.lines().collect::<Vec<_>>()[..] else { panic!("{csv}") };
     assert!(broken.contains("damaged"), "{csv}");
-    assert!(ada.starts_with(r#""Ada","2","1","1","","#), "{csv}");
+    let marks = r#""Ada","2","1","1","This name has handed in more than once.","#;
+    assert!(ada.starts_with(marks) && listed.starts_with(marks), "{csv}");
 }

@@ -53,12 +53,12 @@ pub trait Host {
         String::new()
     }
 
-    /// Plays a lesson, to find the mistakes that only a run shows.
+    /// Plays a lesson, to find the mistakes that only a run shows, and completes the options that its text gives.
     ///
     /// # Errors
     /// Names the line of the first one.
-    fn check_lesson(_text: &str, _seed: u64) -> Result<(), CallError> {
-        Ok(())
+    fn options_of_lesson(_text: &str, options: Self::Options) -> Result<Self::Options, CallError> {
+        Ok(options)
     }
 
     /// Replaces the run by one that follows a script or a lesson. Options that it sets replace those given here.
@@ -67,9 +67,7 @@ pub trait Host {
     /// If the text or the options are invalid.
     fn start_text(&mut self, options: &Self::Options, text: &str) -> Result<(), CallError> {
         let session = match options.of_lesson(text).transpose()? {
-            Some(options) => {
-                Self::check_lesson(text, options.seed()).map(|()| Session::new(&options))??
-            }
+            Some(options) => Session::new(&Self::options_of_lesson(text, options)?)?,
             None => start_script(options, text)?,
         };
         self.replace(session);

@@ -7,7 +7,8 @@ use crate::command::Command;
 use crate::error::{Error, ScriptError};
 use crate::exercise::WAIT_MAX;
 use crate::lesson::{
-    Case, Cue, Facts, Finding, Goal, Known, Prose, Query, Question, Section, Stop, Truth, Words,
+    Case, Cue, Facts, Finding, Goal, Known, Prose, Query, Question, RUN_MAX_NS, Section, Stop,
+    TOO_LONG, Truth, Words, digest_of,
 };
 use crate::narrator::Picture;
 use crate::options::Options;
@@ -21,8 +22,6 @@ use shardscope_engine::cluster::TimedCommand;
 const AFTER_SCRIPT: Duration = Duration::from_secs(10);
 /// By this time after its last stop, a script has ended.
 const SCRIPT_END_NS: u64 = 20_000;
-/// The page plays a lesson before it shows it, so a long one would keep its reader waiting.
-const SCRIPT_MAX_NS: u64 = 300_000_000_000;
 /// How long the reader follows the messages after a request, after another command, and before an event.
 const REQUEST_NS: u64 = 14_000_000;
 const COMMAND_NS: u64 = 3_000_000;
@@ -54,13 +53,6 @@ impl<'a> Played<'a> {
 
     fn play(&mut self) -> Result<(), Error> {
         let script = Script::parse(self.scenario.script())?;
-        let mut planned_ns = 0;
-        for step in &script.steps {
-            planned_ns = step.at_ns.unwrap_or(0).max(planned_ns) + step.after_ns;
-            if planned_ns > SCRIPT_MAX_NS {
-                return Err(mistake(step.line, "a run of a lesson takes at most five minutes"));
-            }
-        }
         let mut run = Simulation::without_checkers(&self.options)?;
         let result = script.run(&mut run, WAIT_MAX);
         let missed = |run: &Simulation| {
@@ -72,6 +64,13 @@ impl<'a> Played<'a> {
             run.advance(Duration::from_millis(100), Budget::UNBOUNDED);
         }
         (self.facts, self.pictures) = (facts_of(&run).into(), run.narrator().pictures());
+        // The run of a homework follows the students' copy, whose stops have other names.
+        let followed = run.scenario().map_or(self.stops, |it| &it.lesson.runs[it.run].stops);
+        for picture in &mut self.pictures {
+            if let Some(at) = followed.iter().position(|it| it.id == picture.id) {
+                picture.id.clone_from(&self.stops[at].id);
+            }
+        }
         self.commands = run.recording().commands;
         result?;
         if let Some(stop) = missed(&run) {
@@ -143,13 +142,14 @@ impl<'a> Played<'a> {
         let is_homework = self.scenario.lesson.is_homework;
         let logs = self.known(section.stop).reached(None).map_or(&[][..], |it| &it.logs);
         let task = |it: &Question| ArticleTask {
-            text: fill(it.text.trim()),
+            text: fill(&it.text),
             answers: it.answers.iter().map(|it| fill(&it.text)).collect(),
             logs: logs
                 .iter()
                 .filter(|_| !self.options.given.is_empty())
                 .map(|it| it.terms.clone())
                 .collect(),
+            digits: digits_of(it),
             takes_several: it.takes_several,
         };
         let goal = |it: &Goal| ArticleGoal {
@@ -174,8 +174,23 @@ impl<'a> Played<'a> {
         }
     }
 
+    /// Covers what the file says of a section's task, and what the run has made of that. Another version of the engine
+    /// may draw other logs, or elect another leader.
+    pub(super) fn digest_of_task(&self, section: &Section) -> u64 {
+        let mut lines = self.scenario.lesson.task_lines(section);
+        lines.push(self.options.seed.to_string());
+        lines.extend(self.options.given.iter().map(ToString::to_string));
+        for stop in [section.stop, section.question.as_ref().map(|it| it.deciding)] {
+            let Some(facts) = self.known(stop).reached(None) else { continue };
+            lines.extend(facts.leaders.iter().map(ToString::to_string));
+            lines.extend(facts.logs.iter().map(|it| format!("{} {:?}", it.node, it.terms)));
+        }
+        let words = |line: &String| line.split_whitespace().collect::<Vec<_>>().join("·") + "¶";
+        digest_of(&lines.iter().map(words).collect::<String>())
+    }
+
     fn question(&mut self, question: &Question, asked: Option<usize>) -> Option<ArticleQuestion> {
-        let deciding = self.stops.iter().position(|it| it.id == question.decided_at);
+        let (deciding, stop) = (Some(question.deciding), &self.stops[question.deciding].id);
         let facts = self.known(deciding).reached(None)?;
         let findings = self.decide(question, facts, deciding).map_err(|it| it.to_string());
         let findings = findings.map_err(|it| self.mistake.get_or_insert(it)).ok()?;
@@ -184,32 +199,31 @@ impl<'a> Played<'a> {
             let reason = if it.reason.is_empty() && self.scenario.lesson.is_homework {
                 found.reason()
             } else {
-                after.fill(it.reason.trim())
+                after.fill(&it.reason)
             };
             (before.fill(&it.text), found.holds(), reason)
         });
         let undecided = findings.iter().enumerate().filter(|it| it.1.truth == Truth::Undecided);
         let decided = ArticleQuestion {
-            text: before.fill(question.text.trim()),
-            decided_ns: self.stop(&question.decided_at)?.at_ns,
+            text: before.fill(&question.text),
+            decided_ns: self.stop(stop)?.at_ns,
             answers: answers.collect(),
             undecided: undecided.map(|(at, it)| (at, it.reason())).collect(),
         };
         let right = decided.answers.iter().filter(|it| it.1).count();
-        if right == 0 || right == decided.answers.len() && !question.takes_several {
+        let undecided = decided.undecided.first().map(|(at, why)| {
+            format!("“{}” is undecided. {}", decided.answers[*at].0, why.trim_end_matches('.'))
+        });
+        let reason = if right == 0 || right == decided.answers.len() && !question.takes_several {
             let which = if right == 0 { "no" } else { "every" };
-            let advice = decided.undecided.first().map_or(
-                "; ```ask can name a later stop".into(),
-                |(at, why)| {
-                    format!(
-                        ", where “{}” is undecided. {}",
-                        decided.answers[*at].0,
-                        why.trim_end_matches('.')
-                    )
-                },
-            );
-            let reason =
-                format!("{which} answer is right at the stop \"{}\"{advice}", question.decided_at);
+            let advice = undecided
+                .map_or("; ```ask can name a later stop".into(), |it| format!(", where {it}"));
+            Some(format!("{which} answer is right at the stop \"{stop}\"{advice}"))
+        } else {
+            // Each tick counts, so right work would get no mark.
+            undecided.filter(|_| question.takes_several)
+        };
+        if let Some(reason) = reason {
             self.mistake.get_or_insert(mistake(question.line, &reason).to_string());
         }
         Some(decided)
@@ -222,11 +236,15 @@ impl<'a> Played<'a> {
         facts: &Facts,
         stop: Option<usize>,
     ) -> Result<Vec<Finding>, Error> {
-        let (known, refuse) = (self.known(stop), |it: String| mistake(question.line, &it));
+        let (known, is_marked) = (self.known(stop), self.scenario.lesson.is_homework);
         let needs_run = std::cell::Cell::new(!question.script.is_empty());
         let judge = |facts: &Facts, ask: &mut dyn FnMut(Query) -> Finding| {
             let mut case = Case { options: &self.options, facts, known, ask };
-            question.answers.iter().map(|it| case.judge(&it.claim).map_err(refuse)).collect()
+            let findings = question.answers.iter().map(|it| {
+                let checked = if is_marked { case.check_shard(&it.claim) } else { Ok(()) };
+                checked.and_then(|()| case.judge(&it.claim)).map_err(|why| mistake(it.line, &why))
+            });
+            findings.collect()
         };
         let from_facts = judge(facts, &mut |query| match query {
             Query::Rate => Finding { figure: facts.rate, ..Finding::default() },
@@ -236,7 +254,7 @@ impl<'a> Played<'a> {
                 Finding::default()
             }
         });
-        let picture = self.pictures.iter().find(|it| it.id == question.decided_at);
+        let picture = self.pictures.iter().find(|it| it.id == self.stops[question.deciding].id);
         let Some(&Picture { told_ns, .. }) = picture.filter(|_| needs_run.get()) else {
             return from_facts;
         };
@@ -248,11 +266,20 @@ impl<'a> Played<'a> {
         let mut facts = facts.clone();
         if !question.script.is_empty() {
             Script::parse(&question.script)?.run(&mut run, WAIT_MAX)?;
+            if run.time().as_nanos() > RUN_MAX_NS {
+                return Err(mistake(question.line, TOO_LONG));
+            }
             facts = run.facts();
         }
         let mut futures = Futures::by_replays(&run);
         judge(&facts, &mut |query| futures.answer(query, &facts))
     }
+}
+
+fn digits_of(question: &Question) -> String {
+    let sorted = question.sorted();
+    let digit = |at| ('1'..).zip(&sorted).find(|it| *it.1 == at).map(|it| it.0);
+    (0..sorted.len()).filter_map(digit).collect()
 }
 
 fn facts_of(run: &Simulation) -> &[Option<Facts>] {

@@ -11,7 +11,7 @@ use serde::Serialize;
 
 use crate::command::Command;
 use crate::error::{Error, ScriptError};
-use crate::lesson::{Finding, Goal, Truth};
+use crate::lesson::{Case, Finding, Goal, Known, Truth};
 use crate::options::Options;
 use crate::scenario::Scenario;
 use crate::script::Script;
@@ -176,10 +176,12 @@ impl Simulation {
     /// A link can name any options.
     fn check_options(&self) -> Result<(), String> {
         let own = self.options();
+        // The scenario was read from that very text, even if it would write its copy in other words.
+        let is_own = |wanted| Options { lesson: own.lesson.clone(), ..wanted } == *own;
         // Drawing the logs again would take longer than the whole verdict, and marking draws them anyway.
         match self.scenario().map(|it| it.options_with(own.seed, &|_| own.given.clone())) {
-            Some(wanted) if wanted == *own => Ok(()),
-            Some(wanted) if Options { plant: None, ..wanted.clone() } == *own => {
+            Some(wanted) if is_own(wanted.clone()) => Ok(()),
+            Some(wanted) if is_own(Options { plant: None, ..wanted.clone() }) => {
                 Err("The rule is on in this run.".into())
             }
             _ => Err("This run lacks the options of the exercise.".into()),
@@ -218,13 +220,27 @@ impl Simulation {
     /// Says which limit of the exercise it breaks, or that the cluster refuses a move.
     #[doc(hidden)]
     pub fn after_attempt(options: &Options, attempt: &str) -> Result<Self, String> {
-        let attempt: Vec<TimedCommand> =
-            serde_json::from_str(attempt).map_err(|_| "The moves cannot be read.")?;
         let mut run = Self::at_turn(options).map_err(|it| it.to_string())?;
-        check_attempt(run.goal()?, &attempt, &run)?;
+        let attempt = run.read_attempt(attempt)?;
         run.repeat(&attempt)
             .then_some(run)
             .ok_or_else(|| "The cluster refuses one of the moves.".into())
+    }
+
+    /// The commands of an attempt at this run's goal, if they keep its limits.
+    pub(crate) fn read_attempt(&self, attempt: &str) -> Result<Vec<TimedCommand>, String> {
+        let attempt: Vec<TimedCommand> =
+            serde_json::from_str(attempt).map_err(|_| "The moves cannot be read.")?;
+        check_attempt(self.goal()?, &attempt, self).map(|()| attempt)
+    }
+
+    /// Refuses a goal of a homework that leaves its shard open.
+    fn check_shards(&self, goal: &Goal) -> Result<(), ScriptError> {
+        let (facts, known) = (&self.facts(), self.narrator().known().unwrap_or(Known::NOTHING));
+        let case = Case { options: self.options(), facts, known, ask: &mut |_| Finding::default() };
+        goal.items.iter().try_for_each(|it| {
+            case.check_shard(&it.claim).map_err(|reason| ScriptError { line: it.line, reason })
+        })
     }
 }
 
@@ -245,8 +261,12 @@ impl Scenario {
     pub(crate) fn check_goal(&self, seed: u64) -> Result<(), Error> {
         let Some(goal) = self.goal() else { return Ok(()) };
         let mistake = |reason| Error::from(ScriptError { line: goal.line, reason });
-        let judge =
-            |run: &Simulation| Verdict::of_goals(&mut Futures::by_replays(run)).map_err(mistake);
+        let judge = |run: &Simulation| {
+            if self.lesson.is_homework {
+                run.check_shards(goal)?;
+            }
+            Verdict::of_goals(&mut Futures::by_replays(run)).map_err(mistake)
+        };
         let start = judge(&Simulation::at_turn(&self.options(seed))?)?;
         if start.is_solved {
             return Err(mistake("all goals are met before the first move".into()));

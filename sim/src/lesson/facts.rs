@@ -169,7 +169,7 @@ impl<'a> Known<'a> {
         self.reached(stop).unwrap_or(&Facts::default()).figure(&figure.split_whitespace().collect::<Vec<_>>()).ok_or_else(|| {
             format!(
                 "there is no figure {{{name}}}; the figures are node, value, time, rate, latency, \
-                 outage, failures, writes and scanned. To show braces, put them in backticks"
+                 outage, failures, writes and scanned. To show braces, write \\{{"
             )
         })
     }
@@ -182,7 +182,22 @@ impl<'a> Known<'a> {
     }
 }
 
+/// The names in braces that are meant as figures, even if they are misspelled. Sets and formulas are none.
+pub(super) fn figures_in(text: &str) -> impl Iterator<Item = &str> {
+    let figure = |(at, _): (usize, &str)| {
+        let name = text[at + 1..].split_once('}')?.0;
+        let word = name.split(' ').next()?;
+        let is_argument =
+            text[..at].ends_with(|it: char| it.is_alphabetic() || "\\}_^".contains(it));
+        let is_word = word.len() > 2 && word.chars().all(|it| it.is_ascii_alphabetic());
+        (Facts::default().figure(&[word]).is_some() && !name.contains('{')
+            || is_word && !is_argument)
+            .then_some(name)
+    };
+    text.match_indices('{').filter_map(figure)
+}
+
 /// What a text has in braces.
-pub(super) fn names_in(text: &str) -> impl Iterator<Item = &str> {
+fn names_in(text: &str) -> impl Iterator<Item = &str> {
     text.split('{').skip(1).filter_map(|it| Some(it.split_once('}')?.0))
 }

@@ -3,28 +3,33 @@
 //!
 //! Nothing here runs a lesson. The narrator's `outline` follows its stops, and `article` plays it.
 
+mod checks;
 mod claim;
+mod copy;
 mod cue;
 mod facts;
 mod file;
+mod markdown;
 mod prose;
 mod random_logs;
 mod reader;
+mod source;
 mod task;
 
 use crate::command::Command;
 use crate::deviation::Deviation;
-
 use crate::error::ScriptError;
 use crate::options::Options;
 use crate::script::ScriptFile;
 use crate::stage::Subject;
+pub(crate) use checks::{RUN_MAX_NS, TOO_LONG};
 pub use claim::Truth;
 pub(crate) use claim::{Case, Claim, Finding, Query, names};
 pub(crate) use cue::{BALANCING, Cue};
 pub(crate) use facts::{Facts, Known};
 pub use prose::Prose;
 pub(crate) use random_logs::random_logs;
+pub(crate) use source::{line_at, with_plain_line_ends};
 pub(crate) use task::{Goal, Question};
 
 /// The content of a lesson's file.
@@ -44,8 +49,12 @@ pub struct Lesson {
     pub(crate) violates: String,
     /// Whether its tasks are handed in, and each student gets a variant.
     pub(crate) is_homework: bool,
-    /// Its text, without the solutions, reasons and notes of a homework.
+    /// In the students' copy of a homework, the variants that it gives out, one in each bit.
+    pub(crate) variants: Option<u32>,
+    /// Its text, or the students' copy if it is a homework.
     pub(crate) shared_text: String,
+    /// The line and the words of each text that such a copy lacks.
+    pub(crate) left_out: Vec<(u32, String)>,
     /// The first run, and the one after the switch or those after each further setup.
     pub(crate) runs: Vec<LessonRun>,
     pub(crate) switch: Option<Switch>,
@@ -67,7 +76,7 @@ pub(crate) enum Style {
 #[derive(Debug, Default)]
 pub(crate) struct LessonRun {
     /// Whether it starts from the options of the four phases.
-    is_large: bool,
+    pub(crate) is_large: bool,
     /// Whether the seed chooses the logs at its start.
     pub(crate) has_random_logs: bool,
     /// Its option lines. Those of a switch add to those of the first run.
@@ -103,6 +112,18 @@ pub(crate) struct Stop {
     pub(crate) deviation: Option<Deviation>,
 }
 
+impl Stop {
+    /// The id of a stop without a name.
+    fn default_id(index: usize) -> String {
+        format!("stop-{}", index + 1)
+    }
+
+    /// Whether it comes right after its commands, and waits for nothing.
+    pub(crate) fn is_at_mark(&self) -> bool {
+        self.cues == [Cue::Mark]
+    }
+}
+
 #[derive(Clone, Debug, Default)]
 pub(crate) enum Words {
     /// The stop only takes figures.
@@ -124,16 +145,35 @@ pub(crate) struct Section {
     pub(crate) is_stop: bool,
     pub(crate) heading: Vec<Prose>,
     pub(crate) body: Vec<Prose>,
+    blocks: Vec<ScriptBlock>,
     pub(crate) question: Option<Question>,
     /// Whether the goal of its run follows it.
     pub(crate) has_goal: bool,
+}
+
+/// A `setup`, `switch` or `run` block, with only the lines that a reader's run needs: no comments, and no claims.
+#[derive(Debug)]
+struct ScriptBlock {
+    kind: String,
+    lines: Vec<String>,
 }
 
 impl Lesson {
     /// Whether a text is a lesson. No script has a fenced block.
     #[must_use]
     pub fn is_lesson(text: &str) -> bool {
-        text.split(['\n', '\r']).any(|line| line.trim_start().starts_with("```"))
+        let is_fence = |line: &str| line.starts_with("```") || line.starts_with("~~~");
+        text.trim_start_matches('\u{feff}').split(['\n', '\r']).map(str::trim_start).any(is_fence)
+    }
+
+    /// The goal that follows a section.
+    pub(crate) fn goal_of(&self, section: &Section) -> Option<&Goal> {
+        self.runs[section.run].goal.as_ref().filter(|_| section.has_goal)
+    }
+
+    /// The sections that have a question or a goal, with their indexes.
+    pub(crate) fn tasks(&self) -> impl Iterator<Item = (usize, &Section)> {
+        self.sections.iter().enumerate().filter(|it| it.1.question.is_some() || it.1.has_goal)
     }
 
     /// The options of one of its runs, without random logs.

@@ -53,12 +53,34 @@ impl Prose {
         Self::Element { tag, link, start, children }
     }
 
-    pub(super) fn code(text: &str) -> Self {
-        Self::Element {
-            tag: "code",
-            link: String::new(),
-            start: 0,
-            children: vec![Self::Text(text.into())],
+    pub(super) fn code(text: String) -> Self {
+        Self::around("code", text)
+    }
+
+    /// What `\{` stands for. As an element of its own, it begins no figure.
+    pub(super) fn brace() -> Self {
+        Self::around("span", "{".into())
+    }
+
+    fn around(tag: &'static str, text: String) -> Self {
+        Self::Element { tag, link: String::new(), start: 0, children: vec![Self::Text(text)] }
+    }
+
+    /// Empty for a text.
+    pub(super) fn tag(&self) -> &'static str {
+        if let Self::Element { tag, .. } = self { tag } else { "" }
+    }
+
+    pub(super) fn children(&self) -> &[Self] {
+        if let Self::Element { children, .. } = self { children } else { &[] }
+    }
+
+    /// The texts that can have figures.
+    pub(super) fn texts(&self) -> Vec<&str> {
+        match self {
+            Self::Text(text) => vec![text],
+            Self::Element { tag: "code" | "pre", .. } => Vec::new(),
+            Self::Element { children, .. } => children.iter().flat_map(Self::texts).collect(),
         }
     }
 

@@ -1,14 +1,14 @@
 //! Builds a [`Lesson`] from the blocks of its file, and names the line of each mistake.
 
-use super::facts::{Known, names_in};
+use super::checks::{check_run, complete, known};
 use super::file::{Block, blocks};
-use super::task::{Item, Lines, at, put_line, split_word};
+use super::source::Source;
+use super::task::{Lines, at, put_line, split_comment, split_word};
 use super::{
-    Claim, Cue, Goal, Lesson, LessonRun, Prose, Question, Section, Stop, Style, Switch, Words,
+    Cue, Goal, Lesson, LessonRun, Prose, Question, ScriptBlock, Section, Stop, Style, Switch, Words,
 };
 use crate::command::Command;
 use crate::error::ScriptError;
-use crate::options::Options;
 use crate::phase::PhasePlan;
 use crate::script::{Script, ScriptFile};
 use crate::stage::Subject;
@@ -29,8 +29,8 @@ struct Reader {
     /// The section, the line and the name of each figure.
     figures: Vec<(usize, u32, String)>,
     switch_line: u32,
-    /// The lines that would give a solution away.
-    secret_lines: Vec<u32>,
+    /// The section, the line and the words of each heading and paragraph.
+    paragraphs: Vec<(usize, u32, String)>,
 }
 
 impl Lesson {
@@ -39,32 +39,33 @@ impl Lesson {
     /// # Errors
     /// [`ScriptError`] names a line with a mistake and says how to correct it.
     pub fn parse(text: &str) -> Result<Self, ScriptError> {
-        let text = text.trim_start_matches('\u{feff}').replace("\r\n", "\n").replace('\r', "\n");
+        let mut lesson = Self::read(text)?;
+        lesson.shared_text = match lesson.is_homework {
+            true => lesson.copy_for_students(lesson.variants.unwrap_or(0)),
+            false => super::with_plain_line_ends(text),
+        };
+        if lesson.is_homework && lesson.variants.is_none() {
+            // The copy can be longer than the file, and so pass a limit.
+            let in_copy = |it: ScriptError| format!("in the students' copy, {}", it.reason);
+            Self::read(&lesson.shared_text).map_err(in_copy).map_err(at(1))?;
+        }
+        Ok(lesson)
+    }
+
+    fn read(text: &str) -> Result<Self, ScriptError> {
+        let Source { text, notes } = Source::read(text)?;
         let mut reader = Reader::default();
+        reader.lesson.left_out = notes;
         reader.start_run();
         reader.start_section(Vec::new());
-        let mut notes = Vec::new();
-        let blocks = blocks(&text)?;
-        let starts: Vec<u32> = blocks.iter().map(|it| it.0).collect();
-        for (line, block) in blocks {
+        for (line, block) in blocks(&text)? {
             match block {
-                Block::Note(place) => notes.push(place),
                 Block::Prose(prose, figures) => {
-                    reader.add_prose(prose, figures).map_err(at(line))?;
-                    if reader.run().goal.is_some() && reader.section().heading.is_empty() {
-                        let next = starts.iter().copied().find(|it| *it > line);
-                        reader
-                            .secret_lines
-                            .extend(line..next.unwrap_or(text.lines().count() as u32 + 1));
-                    }
+                    reader.add_prose(line, prose, figures).map_err(at(line))?;
                 }
                 Block::Fenced(info, lines) => reader.add_block(line, &info, &lines)?,
             }
         }
-        reader.lesson.shared_text = match reader.lesson.is_homework {
-            true => without_secrets(&text, &notes, &reader.secret_lines),
-            false => text,
-        };
         reader.finish()
     }
 }
@@ -96,14 +97,18 @@ impl Reader {
         }
     }
 
-    fn add_prose(&mut self, prose: Prose, figures: Vec<(u32, String)>) -> Result<(), String> {
+    fn add_prose(
+        &mut self,
+        line: u32,
+        prose: Prose,
+        figures: Vec<(u32, String)>,
+    ) -> Result<(), String> {
+        let words = Prose::caption(std::slice::from_ref(&prose)).replace("**", "");
         match prose {
             Prose::Element { tag: "h1", .. } if !self.lesson.title.is_empty() => {
                 return Err("a lesson has one title; begin the heading of a stop with ##".into());
             }
-            Prose::Element { tag: "h1", children, .. } => {
-                self.lesson.title = Prose::caption(&children).replace("**", "");
-            }
+            Prose::Element { tag: "h1", .. } => self.lesson.title = words.trim().into(),
             Prose::Element { tag: "h2", children, .. } => self.start_section(children),
             prose => {
                 self.pass_task();
@@ -111,6 +116,7 @@ impl Reader {
             }
         }
         let section = self.lesson.sections.len() - 1;
+        self.paragraphs.push((section, line, words));
         self.figures.extend(figures.into_iter().map(|(line, name)| (section, line, name)));
         Ok(())
     }
@@ -118,12 +124,13 @@ impl Reader {
     fn add_block(&mut self, line: u32, info: &str, text: &str) -> Result<(), ScriptError> {
         let (kind, id) = split_word(info);
         let lines = (line + 1..).zip(text.lines().map(str::trim)).filter(|it| !it.1.is_empty());
-        let lines: Vec<_> = lines.collect();
+        let (comments, lines): (Vec<_>, Vec<_>) = lines.partition(|it| is_comment(it.1));
+        self.lesson.left_out.extend(comments.into_iter().map(|it| (it.0, it.1.into())));
         let mut stop = Stop { id: id.into(), line, ..Stop::default() };
         match kind {
             "ask" | "goal" => return self.add_task(kind, line, id, &lines),
             "solution" => {
-                self.secret_lines.extend(line..=line + 1 + text.lines().count() as u32);
+                self.lesson.left_out.push((line, "the solution".into()));
                 let goal = self.run().goal.as_mut().filter(|it| it.solution.is_empty());
                 let goal =
                     goal.ok_or_else(|| at(line)("each solution follows a goal of its own".into()))?;
@@ -159,9 +166,13 @@ impl Reader {
             ),
         }
         .map_err(at(line))?;
+        let mut block = ScriptBlock { kind: kind.into(), lines: Vec::new() };
         for (line, text) in lines {
-            self.add_line(kind, line, text, &mut stop).map_err(at(line))?;
+            let kept = self.add_line(kind, line, text, &mut stop).map_err(at(line))?;
+            block.lines.extend(kept.filter(|it| !it.is_empty()));
+            self.lesson.left_out.extend(split_comment(text).1.map(|it| (line, it.into())));
         }
+        self.section().blocks.push(block);
         if kind == "run" {
             stop.words = Words::Own { text: String::new(), details: String::new() };
             self.add_stop(stop, line + 1 + text.lines().count() as u32).map_err(at(line))?;
@@ -171,39 +182,30 @@ impl Reader {
         Ok(())
     }
 
-    /// `stop` is that of a run block.
+    /// `stop` is that of a run block. Returns the line for its [`ScriptBlock`], unless it is about the whole lesson.
     fn add_line(
         &mut self,
         kind: &str,
         line: u32,
         text: &str,
         stop: &mut Stop,
-    ) -> Result<(), String> {
+    ) -> Result<Option<String>, String> {
         let (word, rest) = split_word(text);
-        let name = rest.split('#').next().unwrap_or_default().trim().to_lowercase();
-        let (lesson, word) = (&mut self.lesson, word.to_lowercase());
+        let (word, name) = (word.to_lowercase(), split_comment(rest).0.to_lowercase());
+        if kind == "setup" && self.set_for_lesson(&word, &name, rest)? {
+            return Ok(None);
+        }
+        let lesson = &mut self.lesson;
         match (kind, &*word) {
-            ("setup", "paper") => lesson.paper = rest.into(),
-            ("setup", "checks") => lesson.properties = rest.into(),
-            ("setup", "violates") => lesson.violates = rest.into(),
             ("setup", "cluster") => {
                 self.run().is_large = choose(&name, &[("small", false), ("large", true)])?;
             }
-            ("setup", "homework") => lesson.is_homework = true,
             ("setup", "given") if name == "random" => self.run().has_random_logs = true,
-            ("setup", "style") => {
-                use Style::{Article, Classroom, Story};
-                let styles = [("article", Article), ("story", Story), ("classroom", Classroom)];
-                lesson.style = choose(&name, &styles)?;
-            }
-            ("setup", "hide") => {
-                for part in name.split([',', ' ']).filter(|it| !it.is_empty()) {
-                    lesson.hidden.push(choose(part, &PARTS.map(|it| (it, it)))?.into());
-                }
-            }
             ("switch", "rule" | "choice") if !rest.is_empty() => {
-                let label = rest.trim_matches(['"', '“', '”']).into();
-                lesson.switch = Some(Switch { label, is_rule: word == "rule" });
+                let label = rest.split(" # ").next().unwrap_or(rest).trim_end();
+                let label = label.trim_matches(['"', '“', '”']);
+                lesson.switch = Some(Switch { label: label.into(), is_rule: word == "rule" });
+                return Ok(Some(format!("{word} {label}")));
             }
             ("setup" | "switch", "option" | "given") => self.put(1, line, text),
             ("run", "option" | "given") => {
@@ -217,11 +219,11 @@ impl Reader {
             }
             ("run", "picture") => stop.picture = Some(picture(&name)?),
             ("run", "differs") => {
-                let named = serde_json::from_value(name.into());
+                let named = serde_json::from_value(name.as_str().into());
                 stop.deviation = Some(named.map_err(|it| it.to_string().replace('`', "\""))?);
             }
             ("run", "measure") => {
-                self.add_stop(Stop { id: name, line, ..Stop::default() }, line)?;
+                self.add_stop(Stop { id: name.clone(), line, ..Stop::default() }, line)?;
             }
             ("run", "tell" | "maybe") if lesson.style == Style::Story => {
                 let (step, id) = name.split_once(" as ").unwrap_or((&name, &name));
@@ -232,9 +234,37 @@ impl Reader {
             }
             ("run", "until") => return Err("write \"show\" for the moment of a stop".into()),
             (_, "say" | "title") => return Err("a lesson says this in a heading".into()),
-            _ => self.add_commands(line, text)?,
+            _ => return self.add_commands(line, text).map(Some),
         }
-        Ok(())
+        Ok(Some(format!("{word} {name}")))
+    }
+
+    /// Returns whether this line of a setup block is about the whole lesson. `name` is `rest` in lower case, without
+    /// its comment.
+    fn set_for_lesson(&mut self, word: &str, name: &str, rest: &str) -> Result<bool, String> {
+        use Style::{Article, Classroom, Story};
+        let lesson = &mut self.lesson;
+        match word {
+            "paper" => lesson.paper = rest.into(),
+            "checks" => lesson.properties = rest.into(),
+            "violates" => lesson.violates = rest.into(),
+            "homework" => lesson.is_homework = true,
+            "variants" => {
+                let reason = "only the students' copy has this line: remove it";
+                lesson.variants = Some(u32::from_str_radix(name, 16).map_err(|_| reason)?);
+            }
+            "style" => {
+                let styles = [("article", Article), ("story", Story), ("classroom", Classroom)];
+                lesson.style = choose(name, &styles)?;
+            }
+            "hide" => {
+                for part in name.split([',', ' ']).filter(|it| !it.is_empty()) {
+                    lesson.hidden.push(choose(part, &PARTS.map(|it| (it, it)))?.into());
+                }
+            }
+            _ => return Ok(false),
+        }
+        Ok(true)
     }
 
     fn put(&mut self, part: usize, line: u32, text: &str) {
@@ -243,23 +273,25 @@ impl Reader {
         lines.push(text.into());
     }
 
-    fn add_commands(&mut self, line: u32, text: &str) -> Result<(), String> {
+    /// Returns the line as it is run, without its comment and its claim.
+    fn add_commands(&mut self, line: u32, text: &str) -> Result<String, String> {
         let script = Script::parse(text).map_err(|it| it.reason)?;
-        let Some(first) = script.steps.first() else { return Ok(()) };
+        let Some(first) = script.steps.first() else { return Ok(String::new()) };
         // The stop before needs a moment of its own, at which this command has not happened yet.
         let is_at_once = first.after_ns == 0 && first.at_ns.is_none() && first.when.is_none();
         let is_after_stop =
             self.lines[self.lines.len() - 1][0].last().is_some_and(|it| it == "mark");
         let delay = if is_at_once && is_after_stop { "after 10 us " } else { "" };
         self.commands += script.steps.iter().filter(|it| it.command.is_some()).count();
-        self.put(0, line, &format!("{delay}{text}"));
-        Ok(())
+        let text = format!("{delay}{text}");
+        self.put(0, line, &text);
+        Script::bare_line(&text)
     }
 
     /// A stop without a cue comes after its commands, and gets a mark on `last_line`.
     fn add_stop(&mut self, mut stop: Stop, last_line: u32) -> Result<(), String> {
         if stop.id.is_empty() {
-            stop.id = format!("stop-{}", self.run().stops.len() + 1);
+            stop.id = Stop::default_id(self.run().stops.len());
         }
         if !stop.id.chars().all(|it| it.is_ascii_alphanumeric() || it == '-') {
             return Err("the name of a stop has only letters, digits and hyphens".into());
@@ -300,13 +332,14 @@ impl Reader {
         }
         self.pass_task();
         if kind == "ask" {
-            let question = Question::parse(line, id, lines)?;
-            self.secret_lines.extend(question.answers.iter().flat_map(|it| &it.reason_lines));
+            let question = Question::parse(line, id, lines, self.lesson.variants.is_none())?;
+            let reasons = question.answers.iter().filter(|it| !it.reason.is_empty());
+            self.lesson.left_out.extend(reasons.map(|it| (it.line + 1, it.reason.clone())));
             self.section().question = Some(question);
             return Ok(());
         }
         let is_free = self.switch_line == 0 && self.run().goal.is_none();
-        if !is_free || self.run().stops.last().is_some_and(|it| it.cues != [Cue::Mark]) {
+        if !is_free || self.run().stops.last().is_some_and(|it| !it.is_at_mark()) {
             let reason = "a run has one goal, below a stop without \"show\", and no switch";
             return Err(at(line)(reason.into()));
         }
@@ -332,7 +365,10 @@ impl Reader {
             run.commands = steps.filter_map(|it| it.command).collect::<Vec<Command>>();
             (run.script, run.options) = (script.clone(), ScriptFile::parse(&options.join("\n"))?);
         }
-        let Self { mut lesson, figures, switch_line, .. } = self;
+        let Self { mut lesson, figures, switch_line, paragraphs, .. } = self;
+        let after_goals = paragraphs.into_iter().filter(|it| lesson.follows_goal(it.0));
+        let after_goals: Vec<_> = after_goals.map(|it| (it.1, it.2)).collect();
+        lesson.left_out.extend(after_goals);
         if switch_line > 0 && lesson.switch.is_none() {
             return Err(at(switch_line)("name the switch, such as: rule Vote once".into()));
         }
@@ -360,89 +396,17 @@ impl Reader {
         // An article's reader has that paragraph on screen already.
         let about = if lesson.style == Style::Article { "" } else { &lesson.about };
         for section in &mut lesson.sections {
-            if let Some(question) =
-                section.question.as_ref().filter(|it| it.takes_several && !lesson.is_homework)
-            {
-                return Err(at(question.line)("only homework takes several answers".into()));
-            }
-            let options = &options[section.run];
-            complete(section, &mut lesson.runs[section.run].stops, about, options)?;
+            let (run, options) = (&mut lesson.runs[section.run], &options[section.run]);
+            complete(section, run, about, options, lesson.is_homework)?;
         }
         Ok(lesson)
     }
 }
 
-/// Checks the nodes and the claims in the commands and the goal of a run.
-fn check_run(run: &LessonRun, options: &Options) -> Result<(), ScriptError> {
-    Script::parse(&run.script)?.check(options)?;
-    if run.has_random_logs
-        && (options.voters < 3 || options.initial_shards > 1 || !options.given.is_empty())
-    {
-        let reason =
-            "random logs need one shard with at least three voters, and no other given line";
-        return Err(at(run.stops[0].line)(reason.into()));
-    }
-    let Some(Goal { items, dead_ends, solution, .. }) = &run.goal else { return Ok(()) };
-    let stops = Known { stops: &run.stops, facts: &[] };
-    for item in items.iter().chain(dead_ends) {
-        Claim::parse(&item.claim, options, stops).map_err(at(item.line))?;
-    }
-    Script::parse(solution)?.check(options)
-}
-
-/// A text without its notes and these lines. No gap shows where they were.
-fn without_secrets(text: &str, notes: &[std::ops::Range<usize>], lines: &[u32]) -> String {
-    let mut line = 1;
-    let is_kept = |&(place, character): &(usize, char)| {
-        let is_secret = lines.contains(&line) || notes.iter().any(|it| it.contains(&place));
-        line += u32::from(character == '\n');
-        !is_secret
-    };
-    text.char_indices().filter(is_kept).map(|it| it.1).collect()
-}
-
-/// Gives a section's words to its stop, and checks its question.
-fn complete(
-    section: &mut Section,
-    stops: &mut [Stop],
-    about: &str,
-    options: &Options,
-) -> Result<(), ScriptError> {
-    let Some(index) = section.stop else { return Ok(()) };
-    if section.is_stop {
-        let details = Prose::caption(&section.body);
-        let details = if details.is_empty() { about } else { details.trim() }.into();
-        stops[index].words = Words::Own { text: Prose::caption(&section.heading), details };
-    }
-    let Some(Question { line, text, decided_at, script, answers, .. }) = &mut section.question
-    else {
-        return Ok(());
-    };
-    let deciding = match decided_at.as_str() {
-        "" if script.is_empty() => Some((index + 1).min(stops.len() - 1)),
-        "" => Some(index),
-        id => (index..stops.len()).find(|at| stops[*at].id == id),
-    };
-    let missing = || at(*line)(format!("no stop \"{decided_at}\" follows in this run"));
-    let deciding = deciding.ok_or_else(missing)?;
-    Script::parse(script)?.check(options)?;
-    decided_at.clone_from(&stops[deciding].id);
-    let check_figures = |text: &str, stop| {
-        names_in(text).try_for_each(|name| known(stops, Some(stop)).figure(name).map(drop))
-    };
-    check_figures(text, index).map_err(at(*line))?;
-    for Item { line, text, claim, reason, .. } in answers {
-        let claimed = Claim::parse(claim, options, known(stops, Some(deciding)));
-        claimed
-            .and(check_figures(text, index))
-            .and(check_figures(reason, deciding))
-            .map_err(at(*line))?;
-    }
-    Ok(())
-}
-
-fn known(stops: &[Stop], last: Option<usize>) -> Known<'_> {
-    Known { stops: &stops[..last.map_or(0, |it| it + 1)], facts: &[] }
+/// As in a script. A wrapped line of a question can begin with `#2`, though.
+fn is_comment(line: &str) -> bool {
+    line.starts_with("//")
+        || line.strip_prefix('#').is_some_and(|it| !it.starts_with(|it: char| it.is_ascii_digit()))
 }
 
 fn choose<T: Copy>(name: &str, all: &[(&str, T)]) -> Result<T, String> {

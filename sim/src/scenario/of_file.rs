@@ -5,7 +5,7 @@ use std::rc::Rc;
 use super::course::rule_of;
 use super::{CourseUnit, NUMBERED, OFF};
 use crate::error::ScriptError;
-use crate::lesson::{Goal, Lesson, Style, digest_of, random_logs};
+use crate::lesson::{Goal, Lesson, Style, random_logs};
 use crate::options::{Given, Options};
 use crate::view::ScenarioView;
 
@@ -110,16 +110,17 @@ impl Scenario {
         Options { scenario: self.name(), lesson, ..options }
     }
 
-    /// Its file as others get it: that of a homework lacks the solutions, the reasons and the author's notes.
+    /// Its file as others get it. For a homework, that is the students' copy.
     #[must_use]
     #[doc(hidden)]
     pub fn shared_text(&self) -> &str {
         &self.lesson.shared_text
     }
 
-    /// Tells versions of that text apart.
-    pub(crate) fn digest(&self) -> String {
-        digest_of(self.shared_text()).to_string()
+    /// Whether its tasks are handed in.
+    #[must_use]
+    pub fn is_homework(&self) -> bool {
+        self.lesson.is_homework
     }
 
     pub(crate) fn goal(&self) -> Option<&Goal> {

@@ -12,7 +12,7 @@ use flate2::write::GzEncoder;
 use serde_json::Value;
 
 use xtask::files::{copy_file, files_below};
-use xtask::project::{ENGINE, Project};
+use xtask::project::{ENGINE, Project, SUBMISSIONS};
 use xtask::{browsers, process, step};
 
 use crate::{head_start, single_file, versions};
@@ -254,6 +254,8 @@ impl Sizes {
             match file.extension().and_then(|end| end.to_str()) {
                 // The page loads only the lesson that it shows.
                 Some("md") => {}
+                // Only marking needs these.
+                _ if file.parent() == folder.join(SUBMISSIONS).parent() => {}
                 Some("wasm") => sizes.wasm += bytes,
                 _ if is_later || file.ends_with(head_start::LATER_STYLE) => sizes.later += bytes,
                 _ => sizes.opening += bytes,

@@ -14,7 +14,7 @@ use sha2::{Digest, Sha256};
 use shardscope_single_file::{SingleFile, pack, style_sheets};
 use xtask::browsers;
 use xtask::files::files_below;
-use xtask::project::{COURSE, Project};
+use xtask::project::{COURSE, Project, SUBMISSIONS};
 
 /// The worker of a single file. It contains the bindings, because it cannot import anything.
 const WORKER: &str = "import * as bindings from './pkg/shardscope_web.js';
@@ -36,6 +36,8 @@ pub(crate) fn write(project: &Project, wasm: &Path, out: &Path) -> Result<()> {
     let worker = bundled(project, "worker", Some(&worker), "--format=iife")?;
     let style = bundled(project, "style", Some(&imports), "--loader=css")?;
     let engine = fs::read(wasm).with_context(|| format!("cannot read {}", wasm.display()))?;
+    let finder = bundled(project, &format!("{SUBMISSIONS}.js"), None, "--format=esm")?;
+    let finder_module = fs::read(www.join(format!("{SUBMISSIONS}_bg.wasm")))?;
     let file = SingleFile {
         attribute: None,
         title: None,
@@ -45,8 +47,11 @@ pub(crate) fn write(project: &Project, wasm: &Path, out: &Path) -> Result<()> {
         scripts: &format!("<script type=\"module\">{script}</script>"),
         data: &format!(
             "<script type=\"text/plain\" id=\"embedded-worker\">{worker}</script>\n\
-             <script type=\"text/plain\" id=\"embedded-engine\">{}</script>",
-            pack(&engine)
+             <script type=\"text/plain\" id=\"embedded-engine\">{}</script>\n\
+             <script type=\"text/plain\" id=\"embedded-finder\">{finder}</script>\n\
+             <script type=\"text/plain\" id=\"embedded-finder-module\">{}</script>",
+            pack(&engine),
+            pack(&finder_module)
         ),
     };
     fs::write(out, file.write(&index)?).with_context(|| format!("cannot write {}", out.display()))

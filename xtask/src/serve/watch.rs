@@ -7,8 +7,17 @@ use std::thread;
 use std::time::{Duration, SystemTime};
 
 /// The sources of the engine, relative to the checkout.
-const ENGINE: [&str; 8] =
-    ["Cargo.toml", "Cargo.lock", "lib/runtime", "lib/engine", "core", "sim", "course", "web/src"];
+const ENGINE: [&str; 9] = [
+    "Cargo.toml",
+    "Cargo.lock",
+    "lib/runtime",
+    "lib/engine",
+    "core",
+    "sim",
+    "course",
+    "crates/submissions",
+    "web/src",
+];
 /// The sources that the browser loads without a build.
 const PAGE: &str = "www";
 /// Names of build output, which is not watched.

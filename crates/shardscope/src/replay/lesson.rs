@@ -1,15 +1,35 @@
 //! Plays a lesson's file, and prints its stops, its goals and the right answers.
 
-use shardscope_sim::{Article, ArticleSection, Prose, Scenario, Time};
+use shardscope_sim::replay_study::in_parallel;
+use shardscope_sim::{Article, ArticleSection, Homework, Options, Prose, Scenario, Time};
 
-/// The number of variants of a homework that are checked besides the printed one.
-const VARIANTS: u64 = 20;
-
+/// Without a `seed`, it prints a variant of a homework that students get.
+///
 /// # Errors
 /// Names the line of the first mistake.
-pub(super) fn print(text: &str, seed: u64) -> Result<(), String> {
+pub(super) fn print(text: &str, seed: Option<u64>) -> Result<(), String> {
     let scenario = Scenario::parse(text).map_err(|e| e.to_string())?;
-    let article = Article::play(&scenario, seed);
+    let Ok(homework) = Homework::parse(text) else {
+        return print_article(&Article::play(&scenario, seed.unwrap_or(Options::default().seed)));
+    };
+    let seeds = homework.seeds();
+    // A homework cannot be shared between threads.
+    let mistakes = in_parallel(&seeds, |seed| Ok(Homework::parse(text)?.mistake_in(seed)))?;
+    let working = seeds[mistakes.iter().position(String::is_empty).unwrap_or(0)];
+    print_article(&Article::play(&scenario, seed.unwrap_or(working)))?;
+    let copy = homework.for_students(&mistakes)?;
+    println!("\n{}", copy.about_variants);
+    print!(
+        "The students' copy lacks the claims of the answers, the lines with >, and expect lines"
+    );
+    println!("{}", if copy.left_out.is_empty() { "." } else { ", and also:" });
+    copy.left_out
+        .iter()
+        .for_each(|(line, text)| println!("{:>12}  {text}", format!("line {line}")));
+    Ok(())
+}
+
+fn print_article(article: &Article) -> Result<(), String> {
     println!("{}", article.title);
     let mut shown_run = 0;
     for ArticleSection { run, heading, stop, question, task, goal, .. } in &article.sections {
@@ -40,18 +60,5 @@ pub(super) fn print(text: &str, seed: u64) -> Result<(), String> {
             }
         }
     }
-    if !article.mistake.is_empty() {
-        return Err(article.mistake);
-    }
-    if article.homework.is_empty() {
-        return Ok(());
-    }
-    for seed in (1..=VARIANTS).map(|it| seed.wrapping_add(it)) {
-        let mistake = Article::play(&scenario, seed).mistake;
-        if !mistake.is_empty() {
-            return Err(format!("{mistake} (in the variant of --seed {seed})"));
-        }
-    }
-    println!("\nThe file also works in {VARIANTS} other variants.");
-    Ok(())
+    if article.mistake.is_empty() { Ok(()) } else { Err(article.mistake.clone()) }
 }

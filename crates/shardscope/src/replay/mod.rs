@@ -291,8 +291,7 @@ fn run(args: &ReplayArgs) -> Result<bool, String> {
             return Err("a lesson takes no option but --seed".into());
         }
         Input::Lesson(text) => {
-            return lesson::print(&text, args.seed.unwrap_or(Options::default().seed))
-                .map(|()| true);
+            return lesson::print(&text, args.seed).map(|()| true);
         }
         Input::Recording(recording) => (*recording, None),
         Input::Script(file, mut simulation) => {

@@ -216,6 +216,21 @@ impl Script {
         self.check_nodes(options.nodes())
     }
 
+    /// A line with the same effect on a run, but without its comment and its claim; empty if nothing is left.
+    ///
+    /// # Errors
+    /// Says how to correct the line.
+    #[doc(hidden)]
+    pub fn bare_line(line: &str) -> Result<String, String> {
+        let words = quoted_text::split_line(line)?;
+        let words: Vec<&str> = words.iter().map(String::as_str).collect();
+        let Some(at) = words.iter().position(|word| *word == "expect") else {
+            return Ok(words.join(" "));
+        };
+        let wait = |word: &&str| if *word == "after" { "wait" } else { word }.to_owned();
+        Ok(words[..at].iter().map(wait).collect::<Vec<_>>().join(" "))
+    }
+
     /// The names of all commands.
     #[must_use]
     pub fn command_names() -> &'static [&'static str] {

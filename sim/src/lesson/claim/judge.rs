@@ -1,6 +1,6 @@
 //! Compares a claim with the facts of a moment.
 
-use super::{Assertion, Claim, Finding, Possession, Query, Truth, names};
+use super::{Assertion, Claim, Finding, Part, Possession, Query, Truth, names};
 use crate::lesson::facts::{Facts, Known};
 use crate::options::{Options, Reachability};
 use crate::run_history::{Kind, Request, StoredLog};
@@ -23,11 +23,23 @@ impl Case<'_> {
     /// Says how to write a claim, if this is none. That does not depend on the facts.
     pub(crate) fn judge(&mut self, claim: &str) -> Result<Finding, String> {
         let Claim(parts) = Claim::parse(claim, self.options, self.known)?;
-        let findings = parts.into_iter().map(|(is_negated, assertion)| {
+        let findings = parts.into_iter().map(|Part { assertion, is_negated, .. }| {
             let found = self.assertion(assertion);
             if is_negated { found.negated() } else { found }
         });
         Ok(findings.reduce(Finding::and).expect("a claim has a part"))
+    }
+
+    /// Refuses a claim that leaves its shard open although there are several. No mark may depend on such a guess.
+    pub(crate) fn check_shard(&self, claim: &str) -> Result<(), String> {
+        let shards = self.facts.shards;
+        match shards > 1 && Claim::parse(claim, self.options, self.known)?.implies_shard() {
+            true => Err(format!(
+                "\"{claim}\" names no shard, but there are {shards}. If you mean shard_a, write, for \
+                 example: leader n1 of shard_a"
+            )),
+            false => Ok(()),
+        }
     }
 
     fn assertion(&mut self, assertion: Assertion) -> Finding {

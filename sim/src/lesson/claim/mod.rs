@@ -15,8 +15,49 @@ pub(super) use parse::number;
 use shardscope_core::id::NodeId;
 use shardscope_engine::words::list;
 
-/// Assertions that must all hold, each with whether it is negated.
-pub(crate) struct Claim(Vec<(bool, Assertion)>);
+/// Assertions that must all hold.
+pub(crate) struct Claim(Vec<Part>);
+
+struct Part {
+    assertion: Assertion,
+    is_negated: bool,
+    /// Whether it ends with `of shard_a`.
+    names_shard: bool,
+}
+
+impl Claim {
+    /// Whether it is about the first shard without saying so.
+    pub(crate) fn implies_shard(&self) -> bool {
+        self.0.iter().any(|it| it.assertion.is_of_shard() && !it.names_shard)
+    }
+}
+
+impl Assertion {
+    fn is_of_shard(&self) -> bool {
+        match self {
+            Self::LeaderCount(_)
+            | Self::Leaders(_)
+            | Self::Answers { .. }
+            | Self::Has(..)
+            | Self::IsLost { .. }
+            | Self::CanLoseEntryOf { .. } => true,
+            Self::Query(query) => matches!(query, Query::CanWin { .. } | Query::CanLose { .. }),
+            Self::Reads(_)
+            | Self::NoAnswer
+            | Self::Written { .. }
+            | Self::StaleRead
+            | Self::Happened(_)
+            | Self::Writable
+            | Self::ShardsAtMost(_)
+            | Self::VotersAtLeast(_)
+            | Self::WasDown { .. }
+            | Self::Impossible(_)
+            | Self::Rate { .. }
+            | Self::Latency { .. }
+            | Self::SurvivesEach(..) => false,
+        }
+    }
+}
 
 enum Assertion {
     Reads(Option<u64>),

@@ -1,6 +1,6 @@
 //! Reads the words of a claim, and checks its nodes, sites and stops.
 
-use super::{Assertion, Claim, Possession, Query};
+use super::{Assertion, Claim, Part, Possession, Query};
 use crate::lesson::cue::{event_or_step, node};
 use crate::lesson::facts::Known;
 use crate::options::{Given, Options};
@@ -11,10 +11,7 @@ impl Claim {
     /// Says how to write a claim, if this is none.
     pub(crate) fn parse(text: &str, options: &Options, known: Known<'_>) -> Result<Self, String> {
         let (parser, text) = (Parser { options, known }, text.to_lowercase().replace(',', " "));
-        let part = |part: &str| match &part.split_whitespace().collect::<Vec<_>>()[..] {
-            ["not", words @ ..] => Ok((true, parser.assertion(words)?)),
-            words => Ok((false, parser.assertion(words)?)),
-        };
+        let part = |part: &str| parser.part(&part.split_whitespace().collect::<Vec<_>>());
         text.split(" and ").map(part).collect::<Result<_, _>>().map(Self)
     }
 }
@@ -25,6 +22,21 @@ struct Parser<'a> {
 }
 
 impl Parser<'_> {
+    fn part(&self, words: &[&str]) -> Result<Part, String> {
+        let is_negated = words.first() == Some(&"not");
+        let (words, shard) = match &words[usize::from(is_negated)..] {
+            [words @ .., "of" | "in", shard] if shard.starts_with("shard_") => {
+                (words, Some(*shard))
+            }
+            words => (words, None),
+        };
+        let assertion = self.assertion(words)?;
+        if shard.is_some_and(|it| it != "shard_a" || !assertion.is_of_shard()) {
+            return Err("only a claim about leaders or logs names a shard, and only shard_a".into());
+        }
+        Ok(Part { assertion, is_negated, names_shard: shard.is_some() })
+    }
+
     fn assertion(&self, words: &[&str]) -> Result<Assertion, String> {
         Ok(match *words {
             ["reads", "nothing"] => Assertion::Reads(None),
