@@ -53,7 +53,7 @@ export function wireFiles(store, session, captions, homework, marking, chooseAss
     if (!file || all.length > 1 || CONTAINERS.test(file.name)) return marking.open(all);
     try {
       const text = await readText(file);
-      const isLesson = /^\s*(```|~~~)/m.test(text);
+      const isLesson = /^\s*[`~]{3,}\s*(setup|run)/im.test(text);
       if (marking.dialog.open)
         return await (isLesson && !SUBMISSION.test(text)
           ? marking.choose(file)

@@ -49,7 +49,10 @@ impl Homework {
         }
         let points = marks.iter().filter(|it| it.is_right == Some(true)).count();
         let cell = |it: &Mark| it.is_right.map_or(String::new(), |it| u8::from(it).to_string());
-        let mut row = vec![name, points.to_string()];
+        // A sum of 0 would be taken for a mark.
+        let is_withheld = marks.iter().all(|it| it.is_right.is_none())
+            && marks.iter().any(|it| !it.obstacle.is_empty());
+        let mut row = vec![name, if is_withheld { String::new() } else { points.to_string() }];
         row.extend(marks.iter().map(cell).chain([notes.join(" "), on_one_line(source)]));
         (row, marks.into_iter().map(|it| on_one_line(&it.text)).collect())
     }

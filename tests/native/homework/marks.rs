@@ -198,7 +198,7 @@ fn an_undecided_answer_earns_no_point() {
     for (stop, work) in [("", "1"), ("", "12"), ("show snapshot_installed", "1")] {
         let row = row(stop, work);
         assert!(
-            row[1..3] == ["0", ""] && row[3].contains("cannot decide"),
+            row[1..3] == ["", ""] && row[3].contains("cannot decide"),
             "{stop} {work}: {row:?}"
         );
     }
