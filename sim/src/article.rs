@@ -46,6 +46,8 @@ pub struct ArticleHomework {
     /// The identity of each task: a digest of its words and of the run that leads to it. It is the same in the teacher's
     /// file and in the students' copy.
     pub tasks: Vec<String>,
+    /// For each task, the digest of the text above it. A teacher may correct that text without changing the task.
+    pub texts: Vec<String>,
     /// The digest of all given logs, by which format 1 of a submission names its variant.
     pub logs: String,
 }
@@ -202,7 +204,13 @@ impl ArticleHomework {
             tasks.push(id);
         }
         let given = played.iter().flat_map(|it| &it.options.given).map(ToString::to_string);
-        Self { tasks, logs: digest_of(&given.collect::<String>()).to_string() }
+        let texts =
+            lesson.tasks().map(|it| format!("{:x}", digest_of(&lesson.text_above(it.0)) as u32));
+        Self {
+            tasks,
+            texts: texts.collect(),
+            logs: digest_of(&given.collect::<String>()).to_string(),
+        }
     }
 }
 

@@ -167,14 +167,18 @@ test('a correction keeps the unchanged tasks, and a student never has a secret',
   await expect.poll(() => new URL(page.url()).hash).not.toBe(hash);
   await open(student, `${new URL(student.url()).search}${new URL(page.url()).hash}`);
   await expect(answer(student, 'n1')).toBeChecked();
-  await expect(student.locator('#hand-in')).toContainText(/Still open: 2\..*has changed task 2\./s);
+  await expect(student.locator('#hand-in')).toContainText(
+    /Still open: 2\..*Task 2 is new or different/s,
+  );
 
   await openFiles(page, { 'mail.txt': `> ${link.replace(/.{50}/g, '$&\r\n> ')}` });
   await expect(page.locator('#marking tbody')).toContainText(/Task 2 has no mark/);
   expect(await download(page, 'Save as CSV')).toContain('"0012345","1","1","",');
 });
 
-test('a student whose storage is full is told, and continues from their file', async ({ page }) => {
+test('a student whose storage is full is told, and continues from their file', {
+  tag: '@nightly',
+}, async ({ page }) => {
   await open(page, await handOut(page, SHORT));
   await begin(page, 's1024');
   await answer(page, 'n1').check();
@@ -196,7 +200,9 @@ test('a student whose storage is full is told, and continues from their file', a
   for (const name of ['n2', 'No']) await expect(answer(page, name)).toBeChecked();
 });
 
-test('the link and the stored work of an earlier page keep their variant', async ({ page }) => {
+test('the link and the stored work of an earlier page keep their variant', {
+  tag: '@nightly',
+}, async ({ page }) => {
   const [key, work] = [
     'shardscope-homework 198975291 15650543791756714728 3,0 Sheet 3: notes',
     '{"work":["21"],"solved":[false]}',

@@ -14,7 +14,7 @@ import { submissionsIn } from './submissions.js';
 
 /** @import { Session } from '../session.js' */
 /** @import { Store } from '../state.js' */
-/** @import { Article, State, Submission, Variant, Verdict } from '../types.d.ts' */
+/** @import { Article, State, Submission, TaskWork, Variant, Verdict } from '../types.d.ts' */
 
 /** The item of local storage with the last name. */
 const NAME = 'shardscope-student';
@@ -63,17 +63,21 @@ export class Homework {
   }
 
   /**
-   * The work on each task. A task is reopened if the student has only worked on another version of it.
-   * @returns {{ id: string, work: string, isSolved: boolean, isReopened: boolean }[]}
+   * The work on each task. A task is reopened if it was not there when the student began, and has no work yet.
+   * @returns {(TaskWork & { isReopened: boolean })[]}
    */
   get tasks() {
     const ids = this.store.state.article?.homework?.tasks ?? [];
-    const stored = this.own?.work.stored.tasks ?? {};
-    const earlier = Object.entries(stored).filter(([id, { work }]) => work && !ids.includes(id));
-    return ids.map((id, i) => {
-      const { work = '', isSolved = false } = stored[id] ?? {};
-      const isReopened = !stored[id] && earlier.some(([, { number }]) => number === i + 1);
-      return { id, work, isSolved, isReopened };
+    const { tasks = {}, first = [] } = this.own?.work.stored ?? {};
+    return ids.map((id) => {
+      const { text = '', work = '', isSolved = false } = tasks[id] ?? {};
+      return {
+        id,
+        text,
+        work,
+        isSolved,
+        isReopened: first.length > 0 && !first.includes(id) && !tasks[id],
+      };
     });
   }
 
@@ -178,10 +182,11 @@ export class Homework {
    * @param {boolean} [isSolved]
    */
   set(task, work, isSolved = false) {
-    const id = this.tasks[task]?.id;
+    const { tasks: ids = [], texts = [] } = this.store.state.article?.homework ?? {};
+    const [id, text = ''] = [ids[task], texts[task]];
     if (!id || !this.own) return;
     const wasKept = this.own.work.isKept;
-    this.own.work.set(this.own.variant, id, { number: task + 1, work, isSolved });
+    this.own.work.set(this.own.variant, ids, { [id]: { text, work, isSolved } });
     const problem = 'This browser cannot keep your work. Press Save my file before you leave.';
     this.store.set(wasKept && !this.own.work.isKept ? { problem } : {});
   }
@@ -210,9 +215,11 @@ export class Homework {
       name: this.name,
       variant: this.own.variant,
       time: timeNow(),
-      tasks: this.tasks.map(({ id, work, isSolved }) => ({ id, work, isSolved })),
+      tasks: this.tasks.map(({ id, text, work, isSolved }) => ({ id, text, work, isSolved })),
     };
-    return pageAddress() + HAND_IN + (await pack(JSON.stringify(submission)));
+    // The path of a file can name the student's account.
+    const page = location.protocol === 'file:' ? 'shardscope.html' : pageAddress();
+    return page + HAND_IN + (await pack(JSON.stringify(submission)));
   }
 
   async saveFile() {

@@ -173,7 +173,7 @@ export class Marking {
     };
     const isComplete = done === all.length && rows.length === done;
     const status = !file
-      ? 'Choose your own file of the homework, or drop it here.'
+      ? `Choose your own file of the homework, or drop it here.${all.some((it) => it.packed) ? ' If you are the student: this holds your work, so hand it in as it is.' : ''}`
       : !isComplete
         ? `Marking: ${done} of ${all.length}`
         : `Marked against ${file.name}: ${done}. Nothing leaves this browser.`;

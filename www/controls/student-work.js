@@ -4,14 +4,17 @@
 import { remember, remembered, rememberedKeys } from '../memory.js';
 
 /** @import { Submission, Variant } from '../types.d.ts' */
-/** @typedef {{ number: number, work: string, isSolved: boolean }} StoredTask */
-/** @typedef {{ variant: Variant | null, time: string, tasks: Record<string, StoredTask> }} Stored */
+/** @typedef {{ text: string, work: string, isSolved: boolean }} StoredTask */
+/**
+ * `first` has the tasks with which the student has begun, and `time` is that of the last change.
+ * @typedef {{ variant: Variant | null, time: string, first: string[], tasks: Record<string, StoredTask> }} Stored
+ */
 
 /** The prefixes of the items in local storage: that of this format, and that of format 1. */
 const [WORK, FIRST_FORMAT] = ['shardscope-work', 'shardscope-homework'];
 
 /** The time as a submission has it. */
-export const timeNow = () => `${new Date().toISOString().slice(0, 16).replace('T', ' ')} UTC`;
+export const timeNow = () => `${new Date().toISOString().slice(0, 19).replace('T', ' ')} UTC`;
 
 export class StudentWork {
   /**
@@ -25,7 +28,7 @@ export class StudentWork {
     /** Whether the storage has all of it. Otherwise only this page does. */
     this.isKept = true;
     /** @type {Stored} */
-    this.stored = { variant: null, time: '', tasks: {} };
+    this.stored = { variant: null, time: '', first: [], tasks: {} };
     this.read();
   }
 
@@ -37,12 +40,13 @@ export class StudentWork {
 
   /**
    * @param {Variant} variant
-   * @param {string} id
-   * @param {StoredTask} task
+   * @param {string[]} ids of all its tasks
+   * @param {Record<string, StoredTask>} changed
    */
-  set(variant, id, task) {
+  set(variant, ids, changed) {
     this.read();
-    this.#write({ variant, time: timeNow(), tasks: { ...this.stored.tasks, [id]: task } });
+    const first = this.stored.variant ? this.stored.first : ids;
+    this.#write({ variant, time: timeNow(), first, tasks: { ...this.stored.tasks, ...changed } });
   }
 
   /**
@@ -52,10 +56,11 @@ export class StudentWork {
    */
   add({ variant, time, tasks }) {
     this.read();
-    const done = tasks.flatMap(({ id, work, isSolved }, i) =>
-      work ? [/** @type {const} */ ([id, { number: i + 1, work, isSolved }])] : [],
+    const done = tasks.flatMap(({ id, ...task }) =>
+      task.work ? [/** @type {const} */ ([id, task])] : [],
     );
-    const [own, added] = [this.stored, { variant, time, tasks: Object.fromEntries(done) }];
+    const first = tasks.map(({ id }) => id);
+    const [own, added] = [this.stored, { variant, time, first, tasks: Object.fromEntries(done) }];
     const [older, newer] = own.time > time ? [added, own] : [own, added];
     this.#write({ ...newer, tasks: { ...older.tasks, ...newer.tasks } });
     return done.every(([id, { work }]) => this.stored.tasks[id]?.work === work);

@@ -253,6 +253,8 @@ export type ArticleHomework = {
   /** The identity of each task: a digest of its words and of the run that leads to it. It is the same in the teacher's
  * file and in the students' copy. */
   tasks: Array<string>,
+  /** For each task, the digest of the text above it. A teacher may correct that text without changing the task. */
+  texts: Array<string>,
   /** The digest of all given logs, by which format 1 of a submission names its variant. */
   logs: string, };
 
@@ -1953,7 +1955,7 @@ export type Submission = {
   name: string,
   /** The student's variant. */
   variant: Variant,
-  /** When the student has made it, by their own clock, such as `2027-01-09 14:05 UTC`. */
+  /** When the student has made it, by their own clock, such as `2027-01-09 14:05:30 UTC`. */
   time: string,
   /** Every task that the student had, in their order. */
   tasks: Array<TaskWork>, };
@@ -1961,6 +1963,8 @@ export type Submission = {
 export type TaskWork = {
   /** The [identity](crate::ArticleHomework::tasks) of the task. */
   id: string,
+  /** The digest of the [text above it](crate::ArticleHomework::texts) when the work was done; empty if that is unknown. */
+  text: string,
   /** Nothing, the [digits](crate::ArticleTask::digits) of the chosen answers, or an [attempt](crate::Verdict::attempt). */
   work: string,
   /** Whether the student's page has found that the attempt meets the goals. This alone earns no point. */

@@ -43,7 +43,8 @@ export function drawName(homework) {
  */
 function drawWarnings({ tasks, own }) {
   const reopened = tasks.flatMap((it, i) => (it.isReopened ? i + 1 : []));
-  const changed = html`<p class="wrong" role="status">Your teacher has changed ${reopened.length > 1 ? 'tasks' : 'task'} ${reopened.join(', ')}. Do ${reopened.length > 1 ? 'them' : 'it'} again, and hand in anew.</p>`;
+  const [task, is, it] = reopened.length > 1 ? ['Tasks', 'are', 'them'] : ['Task', 'is', 'it'];
+  const changed = html`<p class="wrong" role="status">Your teacher has corrected this homework. ${task} ${reopened.join(', ')} ${is} new or different for you: do ${it}, and hand in anew.</p>`;
   return [reopened.length > 0 ? changed : nothing, own?.work.isKept ? nothing : NOT_KEPT];
 }
 

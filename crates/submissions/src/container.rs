@@ -23,6 +23,14 @@ pub(crate) fn visit(name: &str, bytes: &[u8], visitor: &mut Visitor<'_>) {
         let read = bytes.map(|it| file.add(it, 1));
         visitor(name, read.map(|()| &file.texts[..]));
     };
+    // A mailbox begins each mail with such a line.
+    if bytes.starts_with(b"From ") {
+        for (number, mail) in (1..).zip(String::from_utf8_lossy(bytes).split("\nFrom ")) {
+            let limit = limit_of(mail.len() as u64);
+            visit_file(&format!("{name}, mail {number}"), Ok(mail.as_bytes()), limit);
+        }
+        return;
+    }
     // A document of a word processor is an archive too, but one student's.
     if !name.to_lowercase().ends_with(".zip") {
         return visit_file(name, Ok(bytes), limit_of(bytes.len() as u64));
@@ -96,12 +104,8 @@ impl File {
         }
         // A link has only ASCII, so any encoding will do that has no byte order mark.
         let text = encoding_rs::UTF_8.decode(bytes).0;
-        // A mailbox begins each mail with such a line.
-        let count = if text.starts_with("From ") { usize::MAX } else { 1 };
-        for part in text.splitn(count, "\nFrom ") {
-            if !self.add_mail(part, depth) {
-                self.texts.push(part.into());
-            }
+        if !self.add_mail(&text, depth) {
+            self.texts.push(text.into_owned());
         }
     }
 

@@ -24,12 +24,14 @@ pub(crate) fn find(source: &str, texts: &[String]) -> Vec<Found> {
     if all.len() > 2 * LINKS_MAX {
         return vec![Found::broken(source, "It has more than 2,000 links: split it.")];
     }
+    let is_list = texts.len() == 1 && all.iter().any(|it| it.1.get(..40) != all[0].1.get(..40));
     let mut links: Vec<(usize, String, Result<(), &str>)> = Vec::new();
     for (line, letters) in all {
         let (packed, result) =
             exact(&letters).map_or_else(|it| (letters, Err(it)), |it| (it, Ok(())));
-        // A web page has a link both as its address and as its text, and a mail in both of its parts.
-        if links.iter().all(|it| it.1 != packed) {
+        // A web page has a link both as its address and as its text, and a mail in both of its parts. In a list, another
+        // line is another student's.
+        if links.iter().all(|it| it.1 != packed || is_list && it.0 != line) {
             links.push((line, packed, result));
         }
     }

@@ -57,7 +57,7 @@ fn a_link_survives_the_way_through_mail() {
             format!("https://scan.example/?url={}&data=1", encode(&encode(&link))),
             format!("<a href=\"{link}\">{}…</a>", &link[..60]),
             format!("Subject: 2\nContent-Transfer-Encoding: quoted-printable\n\n{printable}\n"),
-            format!("From a Sat\nSubject: 1\n\nHello\n\nFrom b Sat\n{attached}"),
+            format!("From b Sat\n{attached}"),
             attached,
         ] {
             assert_eq!(results("mail", text.as_bytes()), [json(student)], "{text}");
@@ -73,6 +73,17 @@ fn a_list_has_its_links_in_any_encoding() {
         assert_eq!(results("list.csv", &bytes), [json(1), json(2)]);
         assert_eq!(find("list.csv", &bytes)[1].source, "list.csv, line 2");
     }
+}
+
+#[test]
+fn each_line_of_a_list_and_each_mail_of_a_mailbox_is_a_submission() {
+    let [one, two] = [1, 2].map(|it| link_of(&json(it)));
+    assert_eq!(
+        results("list", format!("a,{one}\nb,{two}\nc,{one}").as_bytes()),
+        [json(1), json(2), json(1)]
+    );
+    let found = find("box", format!("From a Sat\n\nHello\n\nFrom b Sat\n\n{one}").as_bytes());
+    assert!(found[0].problem.contains("no link") && found[1].source == "box, mail 2", "{found:?}");
 }
 
 #[test]

@@ -7,8 +7,8 @@ use crate::command::Command;
 use crate::error::{Error, ScriptError};
 use crate::exercise::WAIT_MAX;
 use crate::lesson::{
-    Case, Cue, Facts, Finding, Goal, Known, Prose, Query, Question, RUN_MAX_NS, Section, Stop,
-    TOO_LONG, Truth, Words, digest_of,
+    Case, Cue, Facts, Finding, Goal, Known, LessonRun, Prose, Query, Question, RUN_MAX_NS, Section,
+    Stop, TOO_LONG, Truth, Words, digest_of,
 };
 use crate::narrator::Picture;
 use crate::options::Options;
@@ -178,7 +178,13 @@ impl<'a> Played<'a> {
     /// may draw other logs, or elect another leader.
     pub(super) fn digest_of_task(&self, section: &Section) -> u64 {
         let mut lines = self.scenario.lesson.task_lines(section);
-        lines.push(self.options.seed.to_string());
+        // While the timers are held, the seed only shifts some times. Such a question is the same in every variant.
+        let LessonRun { commands, is_large, .. } = &self.scenario.lesson.runs[section.run];
+        let is_held = commands.first() == Some(&Command::HoldTimers)
+            && !commands.contains(&Command::ReleaseTimers);
+        if section.has_goal || *is_large || !is_held {
+            lines.push(self.options.seed.to_string());
+        }
         lines.extend(self.options.given.iter().map(ToString::to_string));
         for stop in [section.stop, section.question.as_ref().map(|it| it.deciding)] {
             let Some(facts) = self.known(stop).reached(None) else { continue };

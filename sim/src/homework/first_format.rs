@@ -40,7 +40,7 @@ impl FirstFormat {
                     |it: char| task.digits.chars().nth((it as usize).wrapping_sub('1' as usize));
                 work = work.chars().map(|it| digit(it).unwrap_or('?')).collect();
             }
-            TaskWork { id: id.clone(), work, is_solved: false }
+            TaskWork { id: id.clone(), work, ..TaskWork::default() }
         });
         Ok(Submission {
             title: self.title.clone(),

@@ -6,6 +6,7 @@ use super::{Homework, Marks, Submission, TaskWork};
 use crate::article::{Article, ArticleQuestion, ArticleTask};
 use crate::lesson::Section;
 use crate::version::SOURCE_DIGEST;
+use shardscope_engine::words::list;
 
 /// The result of one task.
 pub(super) struct Mark {
@@ -37,7 +38,7 @@ impl Homework {
         };
         let (name, time) = format.author();
         let name = format!("{name:.NAME_MAX$}");
-        let source = if time.is_empty() { source } else { &format!("{source}, {time:.20}") };
+        let source = if time.is_empty() { source } else { &format!("{source}, {time:.23}") };
         let play = |seed| Article::with_answers(&self.scenario, seed);
         let (submission, article) = match format.open(&self.scenario, play) {
             Ok(opened) => opened,
@@ -53,17 +54,29 @@ impl Homework {
             };
             marks = marks.into_iter().zip(self.scenario.lesson.tasks()).map(keep).collect();
         }
-        Self::row(name, source, marks, self.notes_on(&submission))
+        Self::row(name, source, marks, self.notes_on(&submission, &article))
     }
 
-    fn notes_on(&self, submission: &Submission) -> Vec<String> {
+    fn notes_on(&self, submission: &Submission, article: &Article) -> Vec<String> {
         let passed_over = self.scenario.passed_over(&submission.name, submission.variant);
         let is_other = passed_over.into_iter().any(|seed| self.mistake_in(seed).is_empty());
         let notes = [
             (submission.is_practice, "It comes from the practice sheet, which shows its answers."),
             (is_other, "The student had another variant than this name gets now."),
         ];
-        notes.into_iter().filter(|it| it.0).map(|it| it.1.into()).collect()
+        let tasks = article.homework.iter().flat_map(|it| it.tasks.iter().zip(&it.texts));
+        let has_other_text = |(id, text): (&String, &String)| {
+            submission
+                .tasks
+                .iter()
+                .any(|it| it.id == *id && !it.text.is_empty() && it.text != *text)
+        };
+        let numbers =
+            (1..).zip(tasks).filter(|it| has_other_text(it.1)).map(|it| format!("task {}", it.0));
+        let numbers = list(&numbers.collect::<Vec<_>>(), "and");
+        let of_texts =
+            (!numbers.is_empty()).then(|| format!("The student had another text above {numbers}."));
+        notes.into_iter().filter(|it| it.0).map(|it| it.1.into()).chain(of_texts).collect()
     }
 
     fn mark_tasks(&self, submission: &Submission, article: &Article) -> Vec<Mark> {
@@ -73,7 +86,7 @@ impl Homework {
                 let mark = Mark::new(false, "The student did not have this task.".into());
                 return mark.withheld(&match other_engine(submission) {
                     None => {
-                        "the student had another version of the task, or did not have it".into()
+                        "the student had another version of the task, or none: mark with the file that they had".into()
                     }
                     Some(other) => format!("the task has changed, or {other}"),
                 });

@@ -28,7 +28,7 @@ pub struct Submission {
     pub name: String,
     /// The student's variant.
     pub variant: Variant,
-    /// When the student has made it, by their own clock, such as `2027-01-09 14:05 UTC`.
+    /// When the student has made it, by their own clock, such as `2027-01-09 14:05:30 UTC`.
     pub time: String,
     /// Every task that the student had, in their order.
     pub tasks: Vec<TaskWork>,
@@ -41,6 +41,8 @@ pub struct Submission {
 pub struct TaskWork {
     /// The [identity](crate::ArticleHomework::tasks) of the task.
     pub id: String,
+    /// The digest of the [text above it](crate::ArticleHomework::texts) when the work was done; empty if that is unknown.
+    pub text: String,
     /// Nothing, the [digits](crate::ArticleTask::digits) of the chosen answers, or an [attempt](crate::Verdict::attempt).
     pub work: String,
     /// Whether the student's page has found that the attempt meets the goals. This alone earns no point.

@@ -62,6 +62,15 @@ impl Lesson {
         self.sections[..section].iter().any(|it| it.run == run && it.has_goal)
     }
 
+    /// The headings and paragraphs of a run that a student reads before a section's task.
+    pub(crate) fn text_above(&self, section: usize) -> String {
+        let is_read = |at: &usize| {
+            self.sections[*at].run == self.sections[section].run && !self.follows_goal(*at)
+        };
+        let all = (1..=section).filter(is_read).map(|at| &self.sections[at]);
+        all.map(|it| Prose::caption(&it.heading) + &Prose::caption(&it.body)).collect()
+    }
+
     /// What a student sees of a section's task, and the commands that lead to its last stop. The order of the answers
     /// does not count.
     pub(crate) fn task_lines(&self, section: &Section) -> Vec<String> {
@@ -77,7 +86,11 @@ impl Lesson {
         let mut lines: Vec<String> = blocks.flat_map(|it| it.lines.clone()).collect();
         lines.push(format!("{:?} {deciding:?}", section.stop));
         if let Some(question) = &section.question {
-            lines.extend([question.text.clone(), question.takes_several.to_string()]);
+            lines.extend([
+                question.text.clone(),
+                question.premise.clone(),
+                question.takes_several.to_string(),
+            ]);
             lines.extend(question.sorted().into_iter().map(|at| question.answers[at].text.clone()));
         }
         lines.extend(self.goal_of(section).map(demands).unwrap_or_default());
@@ -87,6 +100,7 @@ impl Lesson {
 
 fn question_lines(question: &Question) -> Vec<String> {
     let mut lines = vec![question.text.clone()];
+    lines.extend((!question.premise.is_empty()).then(|| format!("> {}", question.premise)));
     lines.extend(question.takes_several.then(|| "several".into()));
     lines.extend(question.answers.iter().map(|it| format!("- {}", it.text)));
     lines

@@ -95,6 +95,11 @@ fn check_hidden_blocks(tag: &Tag<'_>, text: &str, range: Range<usize>) -> Result
             Tag::HtmlBlock if is_fence || is_heading => "put an empty line between HTML and this",
             Tag::CodeBlock(CodeBlockKind::Indented) if is_fence => "a block must not be indented",
             Tag::Paragraph if is_heading => "a heading has a space after ##, and none before it",
+            Tag::Paragraph
+                if matches!(line.trim(), "``ask" | "``goal" | "``solution" | "``run") =>
+            {
+                "a block begins with three backticks"
+            }
             // Code within a line can begin with three backticks too, but then ends with them.
             Tag::Paragraph if is_fence && line.matches("```").count() < 2 => {
                 "a block must not be indented"

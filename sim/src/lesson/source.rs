@@ -27,14 +27,6 @@ impl Source {
         let mut source = Self { text, notes: Vec::new() };
         source.remove(comments(&source.text)?);
         source.remove(Vec::from_iter(front_matter(&source.text)));
-        // Markdown has no comments of its own, so authors hide notes in the definition of a link to nowhere.
-        let parser = Parser::new(&source.text);
-        for (_, definition) in parser.reference_definitions().iter() {
-            if matches!(&*definition.dest, "" | "#") {
-                let Range { start, end } = definition.span;
-                source.notes.push((line_at(&source.text, start), source.text[start..end].into()));
-            }
-        }
         Ok(source)
     }
 
@@ -60,7 +52,7 @@ fn with_plain_spaces(line: &str) -> String {
     }
 }
 
-/// The comments of HTML and of Obsidian, except in code that the reader sees.
+/// The comments of HTML, of Obsidian and of Markdown, except in code that the reader sees.
 fn comments(text: &str) -> Result<Vec<Range<usize>>, ScriptError> {
     let is_code = |event: &Event<'_>| match event {
         Event::Start(Tag::CodeBlock(CodeBlockKind::Fenced(info))) => is_shown(info),
@@ -69,30 +61,60 @@ fn comments(text: &str) -> Result<Vec<Range<usize>>, ScriptError> {
     let events = Parser::new(text).into_offset_iter();
     let code: Vec<_> = events.filter(|it| is_code(&it.0)).map(|it| it.1).collect();
     let mut all: Vec<Range<usize>> = Vec::new();
-    for (start, _) in text.match_indices(['<', '%']) {
-        let (before, rest) = text.split_at(start);
-        let is_word_start = before.chars().next_back().is_none_or(char::is_whitespace);
-        let (opening, closing) = match rest {
-            _ if rest.starts_with("<!--") && !before.ends_with('\\') => ("<!--", "-->"),
-            _ if rest.starts_with("%%") && is_word_start => ("%%", "%%"),
-            _ => continue,
-        };
-        if all.last().into_iter().chain(&code).any(|it| it.contains(&start)) {
-            continue;
-        }
-        match rest[opening.len()..].split_once(closing) {
-            Some((note, _)) if !note.contains(opening) => {
-                all.push(start..start + opening.len() + note.len() + closing.len());
-            }
-            _ => return Err(mistake_at(text, start, &format!("end this comment with {closing}"))),
+    for (start, _) in text.match_indices(['<', '%', '[']) {
+        if !all.last().into_iter().chain(&code).any(|it| it.contains(&start)) {
+            let (before, rest) = text.split_at(start);
+            let length = comment_at(before, rest).map_err(|it| mistake_at(text, start, &it))?;
+            all.extend(length.map(|it| start..start + it));
         }
     }
     Ok(all)
 }
 
+/// The length of the comment with which `rest` begins, if it does.
+fn comment_at(before: &str, rest: &str) -> Result<Option<usize>, String> {
+    let previous = before.chars().next_back().unwrap_or('\n');
+    let (opening, closing) = match rest {
+        _ if previous == '\\' => return Ok(None),
+        _ if rest.starts_with("<!--") => ("<!--", "-->"),
+        _ if rest.starts_with("<!—") || rest.starts_with("<!–") => {
+            return Err("begin a comment with <!-- and two hyphens, not with a dash".into());
+        }
+        _ if rest.starts_with("%%") && previous.is_whitespace() => ("%%", "%%"),
+        _ if rest.starts_with('[') && previous == '\n' => return Ok(link_to_nowhere(rest)),
+        _ => return Ok(None),
+    };
+    let split = rest[opening.len()..].split_once(closing).filter(|it| !it.0.contains(opening));
+    let (note, after) = split.ok_or_else(|| format!("end this comment with {closing}"))?;
+    let paragraph = after.split("\n\n").next().and_then(|it| it.split(opening).next());
+    if paragraph.is_some_and(|it| it.contains(closing)) {
+        return Err(format!(
+            "this comment ends at its first {closing}, so readers would see its rest"
+        ));
+    }
+    Ok(Some(opening.len() + note.len() + closing.len()))
+}
+
+/// Markdown has no comments of its own, so authors write `[//]: # (a note)`. The length of such a line, with its further
+/// lines while a parenthesis or a quotation is open.
+fn link_to_nowhere(text: &str) -> Option<usize> {
+    let target = text.lines().next()?.split_once("]:")?.1.split_whitespace().next()?;
+    if !matches!(target, "#" | "<>") {
+        return None;
+    }
+    let is_open = |it: &str| {
+        it.matches('(').count() > it.matches(')').count() || it.matches('"').count() % 2 == 1
+    };
+    let mut ends = text.match_indices('\n').map(|it| it.0);
+    ends.find(|end| !is_open(&text[..*end]) || text[*end..].starts_with("\n\n"))
+        .or(Some(text.len()))
+}
+
 /// Only the first block of a file can be front matter. Elsewhere, `---` is a rule.
 fn front_matter(text: &str) -> Option<Range<usize>> {
-    let parser = Parser::new_ext(text, Options::ENABLE_YAML_STYLE_METADATA_BLOCKS);
+    let styles = Options::ENABLE_YAML_STYLE_METADATA_BLOCKS
+        | Options::ENABLE_PLUSES_DELIMITED_METADATA_BLOCKS;
+    let parser = Parser::new_ext(text, styles);
     let (event, range) = parser.into_offset_iter().next()?;
     let is_metadata = matches!(event, Event::Start(Tag::MetadataBlock(_)));
     (is_metadata && !super::Lesson::is_lesson(&text[range.clone()])).then_some(range)

@@ -2,8 +2,10 @@
 
 use super::claim::number;
 use super::cue::find;
+use super::digest_of;
 use crate::command::Command;
 use crate::error::ScriptError;
+use crate::script::Script;
 use shardscope_core::order::Order as _;
 
 /// The keys 1 to 9 choose an answer.
@@ -50,6 +52,8 @@ pub(crate) struct Question {
     pub(crate) deciding: usize,
     /// Commands that a copy of the run gets after that stop, on the same lines as in the file.
     pub(crate) script: String,
+    /// A short digest of those commands; empty without any. The students' copy has only this, as part of the task's identity.
+    pub(super) premise: String,
     /// Whether the reader ticks all right answers.
     pub(crate) takes_several: bool,
     pub(crate) answers: Vec<Item>,
@@ -88,7 +92,9 @@ impl Question {
     ) -> Result<Self, ScriptError> {
         let mut question = Self { line, stop_name: stop_name.into(), ..Self::default() };
         for (index, &(line, text)) in lines.iter().enumerate() {
-            if let Some(command) = text.strip_prefix('>') {
+            if let Some(premise) = text.strip_prefix('>').filter(|_| !has_claims) {
+                question.premise = premise.trim().into();
+            } else if let Some(command) = text.strip_prefix('>') {
                 put_line(&mut question.script, line, command);
             } else if text.eq_ignore_ascii_case("several") {
                 question.takes_several = true;
@@ -96,6 +102,13 @@ impl Question {
                 let next = lines.get(index + 1).map_or("", |it| it.1);
                 match add_to_items(&mut question.answers, line, text, next).map_err(at(line))? {
                     Role::Item | Role::Claim => continue,
+                    Role::Introduction if question.text.ends_with('?') && is_no_sentence(text) => {
+                        let reason = "begin a command with >. Another line here is \"several\", or a sentence";
+                        return Err(at(line)(reason.into()));
+                    }
+                    Role::Reason if text.ends_with('?') && lines[index - 1].0 + 1 < line => {
+                        return Err(at(line)("each question needs an ask block of its own".into()));
+                    }
                     Role::Introduction => append(&mut question.text, text),
                     Role::Wrapped | Role::Reason => {}
                 }
@@ -104,6 +117,7 @@ impl Question {
         }
         if has_claims {
             check_items(&question.answers)?;
+            question.premise = premise_of(&question.script);
         }
         if question.text.is_empty() || !(2..=ANSWERS_MAX).contains(&question.answers.len()) {
             return Err(at(line)(format!("a question has a text and 2 to 9 answers; {ITEMS}")));
@@ -225,6 +239,21 @@ fn add_to_items(items: &mut Vec<Item>, line: u32, text: &str, next: &str) -> Res
         append(&mut item.text, text);
         Ok(Role::Wrapped)
     }
+}
+
+/// Whether a line begins in lower case, and not with the name of a node or a shard.
+fn is_no_sentence(line: &str) -> bool {
+    let word = split_word(line).0;
+    word.starts_with(char::is_lowercase)
+        && word.chars().all(|it| it.is_ascii_lowercase() || it == '_')
+        && !word.starts_with("shard_")
+}
+
+fn premise_of(script: &str) -> String {
+    let lines =
+        script.lines().filter_map(|it| Script::bare_line(it).ok()).filter(|it| !it.is_empty());
+    let text = lines.collect::<Vec<_>>().join(";").replace(' ', "_");
+    if text.is_empty() { text } else { format!("{:05x}", digest_of(&text) % 1_000_003) }
 }
 
 fn append(text: &mut String, line: &str) {

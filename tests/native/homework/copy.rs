@@ -5,7 +5,9 @@ use shardscope_sim::{Article, CourseUnit, Homework, Prose, Scenario};
 
 use super::{hand_in, mark, unchecked_copy};
 
-const NOTES: [&str; 8] = [
+const NOTES: [&str; 10] = [
+    "Shown\n[//]: # (a (SECRET)\nSECRET)\nShown",
+    "[comment]: <> SECRET",
     "<!-- SECRET -->",
     "<!-- SECRET\n\n```ask\nSECRET\n```\n-->",
     "[//]: # (SECRET)",

@@ -37,14 +37,15 @@ fn hand_in(copy: &Scenario, name: &str, work: &[&str]) -> Submission {
     let variant = copy.variant_of(name, None);
     let article = Article::of(copy, variant.seed).expect("an article");
     let sections = article.sections.iter().filter(|it| it.task.is_some() || it.goal.is_some());
-    let ids = article.homework.iter().flat_map(|it| it.tasks.clone());
-    let tasks = sections.zip(ids).enumerate().map(|(at, (section, id))| {
+    let ids =
+        article.homework.iter().flat_map(|it| it.tasks.clone().into_iter().zip(it.texts.clone()));
+    let tasks = sections.zip(ids).enumerate().map(|(at, (section, (id, text)))| {
         let tick = |it: char| {
             let digits = &section.task.as_ref()?.digits;
             digits.chars().nth(it.to_digit(10)? as usize - 1)
         };
         let work = work.get(at).unwrap_or(&"").chars().map(|it| tick(it).unwrap_or(it)).collect();
-        TaskWork { id, work, is_solved: false }
+        TaskWork { id, text, work, is_solved: false }
     });
     Submission {
         homework: 2,
