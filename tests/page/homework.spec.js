@@ -140,6 +140,18 @@ async function handOut(page, text) {
 /** @type {(page: Page, name: string) => import('@playwright/test').Locator} */
 const answer = (page, name) => page.getByRole('radio', { name, exact: true });
 
+test('a student who hands in during their last move gets its effect', { tag: '@nightly' }, async ({
+  page,
+}) => {
+  await open(page, '?speed=auto');
+  await openFiles(page, { 'sheet.md': stored('homework-with-notes.txt') });
+  await begin(page, 's1');
+  await button(page, 'Let n2 lead.').click();
+  await button(page, 'Time out n2').click();
+  await openFiles(page, { 's1.txt': await download(page, 'Save my file') });
+  await expect(page.locator('#marking tbody tr')).toContainText(/^s111s1.txt/);
+});
+
 test('a correction keeps the unchanged tasks, and a student never has a secret', async ({
   page,
   browser,

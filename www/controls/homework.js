@@ -18,6 +18,8 @@ import { submissionsIn } from './submissions.js';
 
 /** The item of local storage with the last name. */
 const NAME = 'shardscope-student';
+/** How long a student waits at most for the effect of their last move, when they hand in or go on. */
+const EFFECT_MAX_MS = 20_000;
 /** These come along when a name is pasted, and would choose another variant. */
 const INVISIBLE = /[\u00ad\u200b\u200e\u200f\u2060\ufeff]/g;
 
@@ -106,11 +108,16 @@ export class Homework {
     if (isSolved || isRefuted || !before?.isSolved) this.set(task, attempt, isSolved);
   }
 
-  /** Pauses, and notes the moves so far, even if the page has not judged them yet. */
+  /** Lets the last move take effect, pauses, and notes the moves so far, even if the page has not judged them yet. */
   async keep() {
     const { store, session } = this;
     await session.lastAction;
     if (!this.hasBegun || turnOf(store.state) < 0 || store.state.detour) return;
+    const endMs = performance.now() + EFFECT_MAX_MS;
+    while (store.state.playing && session.willPause && performance.now() < endMs) {
+      await session.skipSentence();
+      await new Promise(requestAnimationFrame);
+    }
     await session.pause();
     this.#note((await session.query('judge', [], [], false)).verdict);
   }

@@ -45,6 +45,8 @@ export class Marking {
     this.table = [[], ''];
     this.problem = '';
     this.isOwn = false;
+    /** Each pasted text is a source of its own. */
+    this.pastes = 0;
     /** Settles when all submissions so far are marked. */
     this.marked = Promise.resolve();
     const openLink = (/** @type {string} */ text) =>
@@ -164,7 +166,8 @@ export class Marking {
     const paste = (/** @type {InputEvent} */ event) => {
       const field = fieldOf(event);
       if (event.inputType === 'insertText' && !field.value.includes(HAND_IN)) return;
-      if (field.value.trim()) this.open([new File([field.value], 'pasted')]);
+      this.pastes += 1;
+      if (field.value.trim()) this.open([new File([field.value], `paste ${this.pastes}`)]);
       field.value = '';
     };
     const clear = () => {

@@ -35,7 +35,7 @@ function drawCopy({ text, aboutVariants, leftOut }) {
     ([line, words]) => html`<li><span class="soft">Line ${line}:</span> ${words}</li>`,
   );
   return html`<p>${aboutVariants}</p>
-    <p>Students get a copy without the claims of the answers, and without the lines that begin with <code>&gt;</code> or <code>expect</code>.${lines.length > 0 ? ' It also leaves out:' : nothing}</p>
+    <p>Students get a copy without the claims of the answers, the commands after <code>&gt;</code>, and the <code>expect</code> lines.${lines.length > 0 ? ' It also leaves out:' : nothing}</p>
     ${lines.length > 0 ? html`<ul data-testid="left-out">${lines}</ul>` : nothing}
     <details><summary>Show the students’ copy</summary><pre>${text}</pre></details>`;
 }

@@ -67,7 +67,10 @@ fn candidates(text: &str) -> Vec<(usize, String)> {
         let letters = joined[at + MARKER.len()..].chars().take_while(is_letter);
         (starts.partition_point(|it| *it <= at), letters.collect())
     };
-    joined.match_indices(MARKER).take(2 * LINKS_MAX + 1).map(candidate).collect()
+    // The page's own code has the marker too, with nothing after it.
+    let all =
+        joined.match_indices(MARKER).map(candidate).filter(|it: &(usize, String)| !it.1.is_empty());
+    all.take(2 * LINKS_MAX + 1).collect()
 }
 
 /// The link at the start of these letters. Deflated data says itself where it ends.

@@ -94,8 +94,13 @@ fn check_audience(question: &Question, is_homework: bool) -> Result<(), ScriptEr
     }
     let answers = question.answers.iter().map(|it| (it.text_line, &it.text));
     let mut shown = [(question.line + 1, &question.text)].into_iter().chain(answers);
-    let reason = "students would see the text after #: write a comment on a line of its own";
-    let commented = shown.find(|it| is_homework && it.1.contains(" # "));
+    let has_note = |text: &str| {
+        let is_comment = |rest: &str| !rest.starts_with(|it: char| it.is_ascii_digit());
+        text.to_lowercase().starts_with("[x]") || text.split(" #").skip(1).any(is_comment)
+    };
+    let reason =
+        "students would see this [x], or the text after #: write a comment on a line of its own";
+    let commented = shown.find(|it| is_homework && has_note(it.1));
     commented.map_or(Ok(()), |it| Err(at(it.0)(reason.into())))
 }
 

@@ -3,7 +3,7 @@
 //! The copy has what a student's page shows and runs. This module never sees the teacher's text, so whatever it does not
 //! write by name stays private.
 
-use super::task::Item;
+use super::task::{Item, split_word};
 use super::{Goal, Lesson, Prose, Question, ScriptBlock, Section, Stop, Style, markdown};
 
 impl Lesson {
@@ -62,12 +62,12 @@ impl Lesson {
         self.sections[..section].iter().any(|it| it.run == run && it.has_goal)
     }
 
-    /// The headings and paragraphs of a run that a student reads before a section's task.
+    /// The introduction, and the headings and paragraphs of a run, that a student reads before a section's task.
     pub(crate) fn text_above(&self, section: usize) -> String {
         let is_read = |at: &usize| {
             self.sections[*at].run == self.sections[section].run && !self.follows_goal(*at)
         };
-        let all = (1..=section).filter(is_read).map(|at| &self.sections[at]);
+        let all = (0..=section).filter(|at| *at == 0 || is_read(at)).map(|at| &self.sections[at]);
         all.map(|it| Prose::caption(&it.heading) + &Prose::caption(&it.body)).collect()
     }
 
@@ -84,6 +84,8 @@ impl Lesson {
         };
         let blocks = self.sections.iter().filter(leads_there).flat_map(|it| &it.blocks);
         let mut lines: Vec<String> = blocks.flat_map(|it| it.lines.clone()).collect();
+        // These lines only change how the page presents the run.
+        lines.retain(|it| !matches!(split_word(it).0, "picture" | "differs" | "rule" | "choice"));
         lines.push(format!("{:?} {deciding:?}", section.stop));
         if let Some(question) = &section.question {
             lines.extend([

@@ -217,6 +217,11 @@ fn add_to_items(items: &mut Vec<Item>, line: u32, text: &str, next: &str) -> Res
         items.push(Item::new(line, rest));
         return Ok(Role::Item);
     }
+    if word.starts_with('#') {
+        return Err(
+            "put a space after the # of a comment, or join this line to the one above".into()
+        );
+    }
     if BULLETS.iter().any(|it| word.starts_with(it)) && split_word(next).0 == "if" {
         return Err("put a space after the \"-\" of an answer or a goal".into());
     }

@@ -79,6 +79,14 @@ fn the_teacher_is_told_which_text_is_left_out() {
     assert!(Homework::parse(&copy.text).is_err_and(|it| it.contains("students' copy")));
 }
 
+#[test]
+fn a_note_beside_an_answer_is_refused() {
+    for answer in ["- n1 # right", "- n1 #right", "- [x] n1", "#1 is right\n- n1"] {
+        let file = super::example().replacen("- n1", answer, 1);
+        assert!(Scenario::parse(&file).is_err_and(|it| it.reason.contains("comment")), "{answer}");
+    }
+}
+
 /// Its text with its tags. A span has no effect, and neither has white space.
 fn outline(all: &[Prose]) -> String {
     let one = |prose: &Prose| match prose {

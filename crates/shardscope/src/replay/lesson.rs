@@ -20,7 +20,7 @@ pub(super) fn print(text: &str, seed: Option<u64>) -> Result<(), String> {
     let copy = homework.for_students(&mistakes)?;
     println!("\n{}", copy.about_variants);
     print!(
-        "The students' copy lacks the claims of the answers, the lines with >, and expect lines"
+        "The students' copy lacks the claims of the answers, the commands after >, and expect lines"
     );
     println!("{}", if copy.left_out.is_empty() { "." } else { ", and also:" });
     copy.left_out
