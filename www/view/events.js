@@ -3,7 +3,7 @@
 import { byId, setAttribute } from '../dom.js';
 import { CAUSES_NOTE, hue, timeOfDay } from '../format.js';
 import { shardOf } from '../selection.js';
-import { violationEvent } from '../state.js';
+import { violationEvent } from '../marks.js';
 import { guard, html, nothing, render, repeat } from '../vendor/lit-html.js';
 
 /** @import { Session } from '../session.js' */
