@@ -16,8 +16,6 @@ import { Marking } from './controls/marking.js';
 import { wireScriptActions } from './controls/script-actions.js';
 import { createShareSheet } from './controls/share.js';
 import { byId } from './dom.js';
-import { isOwnApplication } from './engine/embedded.js';
-import { isLive } from './engine/live.js';
 import { ArticleView } from './view/article.js';
 import { Branches } from './view/branches.js';
 import { Clients } from './view/clients.js';
@@ -60,10 +58,10 @@ export function createDetails(store, session, address, history, captions, scene)
   fillHelpText();
   fillGlossary();
   wireHints();
-  byId('deviations').hidden = isOwnApplication();
   byId('deviations').addEventListener('click', () => showDeviations(null));
+  const { source } = store.state;
   const explanation = new Explanation(store, session, captions);
-  const course = isLive() || isOwnApplication() ? null : new Course(store, history);
+  const course = source.isPublic ? new Course(store, history) : null;
   const [exercise, homework] = [new Exercise(store, session), new Homework(store, session)];
   const marking = new Marking(store, session);
   const steps = new LessonSteps(store, session, homework);
@@ -90,15 +88,15 @@ export function createDetails(store, session, address, history, captions, scene)
     new About(),
     ...(course ? [course] : []),
   ];
-  // All others need a simulated run.
-  if (isLive()) return { story, parts, dialogs: null };
+  // All others need a run that can go back in time.
+  if (source.kind === 'processes') return { story, parts, dialogs: null };
   parts.push(
     new Futures(store, session),
     new SequenceDiagram(session),
     new Clients(session),
     new Compare(store, session),
     new ReportPanel(store, session),
-    new Branches(session),
+    new Branches(session, history),
   );
   wireLoad(session);
   wireEmbedding(store, address);
@@ -113,7 +111,7 @@ export function createDetails(store, session, address, history, captions, scene)
       captions,
       homework,
       marking,
-      isOwnApplication() ? null : wireAssertions(session),
+      source.isSharded ? wireAssertions(session) : null,
     ),
   };
   return { story, parts, dialogs };

@@ -1,6 +1,6 @@
 // How long the run plays after a command, so that the user sees its effect.
 
-import { isCatchingUp, lacksQuorum } from './view/headline.js';
+import { isCatchingUp, lacksQuorum } from './model/headline.js';
 
 /** @import { Incident, State } from './types.d.ts' */
 

@@ -65,7 +65,7 @@ export class Loop {
       const now = performance.now();
       this.awayMs += now - (this.awaySinceMs ?? now);
       this.awaySinceMs = isInView ? null : now;
-      if (!isInView) session.rest();
+      if (!isInView) session.playback.rest();
       this.wake();
     });
   }
@@ -90,11 +90,7 @@ export class Loop {
     state.isServing = this.serving.isOn(state);
     const isMoving = (state.playing || state.isServing) && !isAway;
     if (state.view) {
-      state.speed = this.pacing.speed(
-        state,
-        ((this.awaySinceMs ?? at) - this.awayMs) / 1000,
-        this.session.willPause,
-      );
+      state.speed = this.pacing.speed(state, ((this.awaySinceMs ?? at) - this.awayMs) / 1000);
       state.drawnNs = drawnTime(
         state.drawnNs,
         state.view.timeNs,
@@ -105,7 +101,7 @@ export class Loop {
     const isSlow = state.isServing && state.speed <= FOLLOWED_SPEED;
     this.isLight = !this.isLight && (isSlow || (state.view?.shards.length ?? 0) > FEW_SHARDS);
     if (isMoving && state.playing && !document.hidden && !this.isLight)
-      this.session.poll(this.pacing.limitNs);
+      this.session.playback.poll(this.pacing.limitNs);
     if (isMoving && state.isServing) this.#serve(elapsed * 1e6 * state.speed);
     for (const part of this.scene) part.update(state);
     const inTurn = this.isLight ? 0 : PANELS_A_FRAME;
@@ -132,7 +128,7 @@ export class Loop {
   #serve(stepNs) {
     this.unservedNs += stepNs;
     if (this.isLight) return;
-    this.session.serve(this.unservedNs);
+    this.session.waiting.serve(this.unservedNs);
     this.unservedNs = 0;
   }
 

@@ -19,22 +19,19 @@ import { Tools } from './controls/tools.js';
 import { byId, surviveTranslation } from './dom.js';
 import { EngineClient } from './engine/client.js';
 import { engineSource } from './engine/download.js';
-import {
-  embeddedFirstView,
-  hasFilm,
-  isOwnApplication,
-  openSingleFile,
-  ownSeed,
-} from './engine/embedded.js';
-import { COMMANDS, isLive, LiveClient } from './engine/live.js';
+import { embeddedFirstView, openSingleFile, ownSeed } from './engine/embedded.js';
+import { COMMANDS, LiveClient } from './engine/live.js';
 import { SPEEDS } from './engine/pacing.js';
 import { sentenceOf } from './format.js';
 import { whenNearWindow } from './in-view.js';
 import { Loop } from './loop.js';
 import { selectionFor } from './selection.js';
 import { Session } from './session.js';
+import { pageSource } from './source.js';
 import { Store } from './state.js';
-import { attach, attachToApplication } from './view/attached.js';
+import { adaptToSource } from './view/attached.js';
+import { drawDisplay } from './view/display.js';
+import { FocusKeeper } from './view/focus.js';
 import { Notices } from './view/notices.js';
 import { Placement } from './view/placement.js';
 import { Scene } from './view/scene.js';
@@ -46,6 +43,7 @@ import { ViolationAlert } from './view/violation.js';
 /** @import { Part } from './types.d.ts' */
 
 const address = new URLSearchParams(location.search);
+const source = pageSource();
 
 /** The speed in the URL, in virtual seconds per real second; 0 if the page chooses it. */
 function askedSpeed() {
@@ -136,8 +134,7 @@ function firstSeed() {
 /** Whether the URL names no other run than the four phases with the default seed, at their start. */
 function asksForDefaultRun() {
   const namesRun = ['shards', 'scenario', 'script'].some((name) => address.has(name));
-  const hasOwnSource = isOwnApplication() || hasFilm();
-  return !(namesRun || hasOwnSource || location.hash) && (address.get('seed') ?? SEED) === SEED;
+  return source.isPublic && !(namesRun || location.hash) && (address.get('seed') ?? SEED) === SEED;
 }
 
 /**
@@ -152,9 +149,9 @@ async function startRun(store, session, addressBar, entries) {
   await orShowProblem(store, () => addressBar.open(new URL(location.href)));
   if (!store.state.view)
     await orShowProblem(store, () =>
-      session.start(address.get('seed') ?? firstSeed(), askedShards()),
+      session.runs.start(address.get('seed') ?? firstSeed(), askedShards()),
     );
-  if (!store.state.view) await session.start(firstSeed());
+  if (!store.state.view) await session.runs.start(firstSeed());
 }
 
 /**
@@ -175,15 +172,18 @@ async function load(store, session, client, addressBar, dialogs, entries) {
       ? client.load(engineSource(onProgress))
       : client.call('load', '');
   const first = asksForDefaultRun() && !entries.mayRestore ? embeddedFirstView() : null;
-  store.set({ loadedPercent: 0, ...(first && { units: first.units, commands: first.commands }) });
-  const started = first && session.startFrom(first.report, SEED);
+  store.set({
+    loadedPercent: 0,
+    ...(first && { units: first.units, allCommands: first.allCommands }),
+  });
+  const started = first && session.runs.startFrom(first.report, SEED);
   dialogs.load();
   const versions = await orShowProblem(store, () => loading);
   if (versions) store.set({ versions });
   if (started) await started;
   else if (versions) {
-    const units = isOwnApplication() || hasFilm() ? [] : await client.call('course');
-    store.set({ units, commands: await client.call('commands') });
+    const units = source.isPublic ? await client.call('course') : [];
+    store.set({ units, allCommands: await client.call('commands') });
     await orShowProblem(store, () => startRun(store, session, addressBar, entries));
   }
   store.set({ loadedPercent: null });
@@ -194,11 +194,10 @@ async function load(store, session, client, addressBar, dialogs, entries) {
 /**
  * Creates the page's back end: the engine in a worker, a film, or real processes.
  * @param {Store} store
- * @param {boolean} isLive
  */
-async function createClient(store, isLive) {
-  if (isLive) return new LiveClient();
-  if (hasFilm()) return new (await import('./engine/film-client.js')).FilmClient();
+async function createClient(store) {
+  if (source.kind === 'processes') return new LiveClient();
+  if (!source.takesCommands) return new (await import('./engine/film-client.js')).FilmClient();
   return new EngineClient(
     (panic) => store.set({ panic, playing: false }),
     (seekingNs, report) => {
@@ -214,33 +213,30 @@ async function main() {
   surviveTranslation();
   const still = address.has('still');
   const motion = matchMedia('(prefers-reduced-motion: reduce)');
-  const isLecture = address.has('embed') || address.has('lecture');
-  document.body.classList.toggle('lecture', isLecture);
-  const store = new Store({ reducedMotion: motion.matches, still, isLecture });
+  const embedded = address.has('embed');
+  const display = embedded ? 'frame' : address.has('lecture') ? 'lecture' : 'page';
+  const store = new Store({ source, display, reducedMotion: motion.matches, still });
+  drawDisplay(store.state);
   motion.addEventListener('change', () => store.set({ reducedMotion: motion.matches }));
   document.body.classList.toggle('still', still);
-  const embedded = address.has('embed');
-  const notices = new Notices(store, () => session.cancelSeek());
+  const notices = new Notices(store, () => session.queue.cancelSeek());
   store.changed = () => notices.update(store.state);
-  const live = isLive();
+  const live = source.kind === 'processes';
   await orShowProblem(store, () => store.set({ chosenSpeed: askedSpeed() }));
   const missing = describeMissingFeatures();
   if (missing) return store.set({ problem: missing });
-  if (live) {
-    attach();
-    store.set({ chosenSpeed: 1, commands: COMMANDS });
-  }
+  adaptToSource(source);
+  if (live) store.set({ chosenSpeed: 1, allCommands: COMMANDS });
 
   await whenNearWindow();
-  const client = await createClient(store, live);
-  if (isOwnApplication()) attachToApplication();
+  const client = await createClient(store);
   const session = new Session(store, client);
   const addressBar = new Address(store, session);
   // An embedded page always starts where its parent page says, so it restores nothing.
   const entries = new BrowserHistory(store, session, addressBar, !embedded && !still);
   const captions = new CaptionSteps(store, session);
   // People who test their application want to see its log.
-  const startsOpen = isOwnApplication() && matchMedia('(min-width: 1000px)').matches;
+  const startsOpen = !source.isSharded && matchMedia('(min-width: 1000px)').matches;
   const dock = wireDock(store, embedded, startsOpen);
   const root = byId('scene');
   const scene = new Scene(root, store, (nodes) => tools.toggleCrash(nodes));
@@ -248,6 +244,8 @@ async function main() {
   const found = new ViolationAlert(store, session, () => dock.open('events'));
   /** @type {Part[]} */
   const drawn = [
+    { update: drawDisplay },
+    new FocusKeeper(),
     captions,
     new Story(captions),
     found,
@@ -259,21 +257,19 @@ async function main() {
     notices,
   ];
   /** @type {Part[]} */
-  const read = [new Placement(store), dock, new Transport(), new Timeline(store, session)];
-  if (!live && !hasFilm()) read.push(wireScript(session));
-  // A user's application has no URL that others could open.
-  if (!live && !isOwnApplication()) read.push(addressBar);
+  const read = [new Placement(store), dock, new Transport(entries), new Timeline(store, session)];
+  if (source.isSimulated && source.takesCommands) read.push(wireScript(session));
+  if (source.isPublic) read.push(addressBar);
   const lecture = embedded ? null : wireLecture(store);
-  if (lecture) drawn.unshift(lecture);
   const loop = new Loop(store, session, client, drawn, read);
   const dialogs = new Dialogs(store, session, addressBar, entries, captions, scene, loop);
   const next = new Next(store, session, captions, entries, dialogs);
   const undo = () => entries.undo();
-  wirePlayback(store, session, next, undo);
+  wirePlayback(store, session, next, undo, () => dialogs.openGallery());
   const leave = () => {
     const explanation = /** @type {HTMLDialogElement} */ (byId('explain-dialog'));
     if (explanation.open) return explanation.close();
-    if (lecture && store.state.isLecture) return lecture.toggle();
+    if (store.state.display === 'lecture') return lecture?.toggle();
     if (store.state.view) store.set(selectionFor(store.state.view, 'none:0'));
     return undefined;
   };
@@ -286,7 +282,7 @@ async function main() {
   }
   Object.assign(globalThis, { shardscopeFrameStats: () => loop.statistics() });
 
-  if (client instanceof LiveClient) await orShowProblem(store, () => session.start(''));
+  if (client instanceof LiveClient) await orShowProblem(store, () => session.runs.start(''));
   else await load(store, session, client, addressBar, dialogs, entries);
   performance.mark('ready');
   await dialogs.load();

@@ -95,3 +95,25 @@ export function heldPieces({ dragged, selection, view }) {
   const kinds = role === 'leader' ? ['replica', 'crown'] : ['replica'];
   return kinds.map((kind) => ({ kind, shard, node }));
 }
+
+/**
+ * After the four phases, the move that gives a third voter to the new shard, if it has only two.
+ * @param {State} state
+ * @returns {Extract<Command, { type: 'move' }> | null}
+ */
+export function thirdReplicaOf(state) {
+  const { view, commentary, sceneDetails, activity } = state;
+  const [first, moved] = view?.shards ?? [];
+  const isAtRest =
+    view?.phase.completed === 4 &&
+    commentary &&
+    activity.stage(state).hasExtras &&
+    sceneDetails?.destinations.length === 0;
+  if (!isAtRest || moved?.voters.length !== 2 || moved.availability !== 'writable') return null;
+  const spare = view.nodes.findLast(
+    ({ id, status }) => status === 'up' && !moved.voters.includes(id) && id !== first?.leader,
+  );
+  return spare
+    ? { type: 'move', shard: moved.id, voters: [...moved.voters, spare.id], learners: [] }
+    : null;
+}

@@ -1,9 +1,9 @@
 // The one value that says where the reader is. Links, files, the embed snippet, a reload and the browser's history are
 // all made from it. The engine defines its format (lib/engine/src/session/saved.rs), and reports it with each view.
 
+import { captionsOf, headlineOf } from './model/headline.js';
+import { askedOf, placeOf } from './model/lesson.js';
 import { pickOf, selectionFor } from './selection.js';
-import { captionsOf, headlineOf } from './view/headline.js';
-import { askedOf, placeOf } from './view/lesson.js';
 
 /** @import { ReaderState, SavedRun, State } from './types.d.ts' */
 
@@ -22,7 +22,12 @@ export function savedRunOf(state) {
     i in state.answers ? (state.answers[i] ?? 0) + 1 : '',
   );
   const place = placeOf(state);
-  const section = state.article?.sections[place]?.stop === null ? place : null;
+  const hasLeft = state.activity.tools(state).resume;
+  const section = hasLeft
+    ? state.section
+    : state.article?.sections[place]?.stop === null
+      ? place
+      : null;
   const answers = digits.join('') || null;
   const reader = {
     ...bookmark.reader,

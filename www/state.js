@@ -1,8 +1,10 @@
 // The state of the page. Only `set` and `receive` change it.
 
+import { chooseActivity } from './activity/choose.js';
+import { PHASES } from './activity/phases.js';
 import { toMark, violationEvent } from './marks.js';
+import { shownCaptions } from './model/headline.js';
 import { updatedSelection } from './selection.js';
-import { shownCaptions } from './view/headline.js';
 
 /** @import { Caption, MarkedEvent, Report, RunState, State, View, Violation } from './types.d.ts' */
 
@@ -64,6 +66,10 @@ function emptyRun() {
     playing: false,
     isWaiting: false,
     isServing: false,
+    willPause: true,
+    canUndo: false,
+    hasCommanded: false,
+    hasReadOn: false,
     nextSentenceNs: null,
     isLagging: false,
     isRunningScript: false,
@@ -93,7 +99,7 @@ function emptyRun() {
 }
 
 export class Store {
-  /** @param {Partial<State>} initial */
+  /** @param {Pick<State, 'source' | 'display'> & Partial<State>} initial */
   constructor(initial) {
     /** @type {State} */
     this.state = {
@@ -103,6 +109,8 @@ export class Store {
       speed: 0.01,
       chosenSpeed: 0,
       spanNs: 0,
+      activity: PHASES,
+      allCommands: [],
       commands: [],
       units: [],
       article: null,
@@ -110,7 +118,6 @@ export class Store {
       answers: {},
       tab: '',
       isDetailed: false,
-      isLecture: false,
       problem: '',
       earlierVersion: { problem: '', address: '' },
       notice: '',
@@ -131,6 +138,7 @@ export class Store {
   /** @param {Partial<State>} patch */
   set(patch) {
     Object.assign(this.state, patch);
+    this.#derive();
     this.acted = true;
     this.changed();
   }
@@ -163,14 +171,22 @@ export class Store {
     if (report.branches) state.branches = report.branches;
     state.bookmark = report.bookmark ?? null;
     if (report.saved) state.saved = report.saved;
+    state.canUndo = report.canUndo ?? state.canUndo;
     const { playing, isLagging, headNs, isRunningScript, scriptError, commandCount } = report;
     state.nextSentenceNs = report.nextSentenceNs ?? null;
     if (scriptError) state.problem = scriptError;
     state.seenCaptions = withCaptions(state.seenCaptions, shownCaptions(report));
     const patch = { view, playing, isLagging, headNs, isRunningScript, commandCount, seekingNs: 0 };
     Object.assign(state, patch);
+    this.#derive();
     this.acted = acted;
     this.changed();
+  }
+
+  #derive() {
+    const { state } = this;
+    state.activity = chooseActivity(state);
+    state.commands = state.activity.tools(state).commands;
   }
 
   /** @param {Report} report */

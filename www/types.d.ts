@@ -7,6 +7,7 @@ import type {
   Bookmark,
   Branch,
   Cause,
+  Command,
   Commentary,
   Comparison,
   CourseUnit,
@@ -31,7 +32,7 @@ import type {
 export type * from './engine/view.d.ts';
 
 /** What the page shows of the default run before the engine has loaded. */
-export interface FirstView extends Pick<State, 'units' | 'commands'> {
+export interface FirstView extends Pick<State, 'units' | 'allCommands'> {
   report: Report;
 }
 
@@ -83,6 +84,7 @@ export type Simulator = Pick<
   | 'continueWithSeed'
   | 'experiments'
   | 'exportRecording'
+  | 'joinLastCommand'
   | 'openRecording'
   | 'recording'
   | 'removeBranch'
@@ -194,6 +196,8 @@ export interface Report {
   bookmark?: Bookmark;
   /** Left out while only time passes. */
   saved?: State['saved'];
+  /** Likewise. */
+  canUndo?: boolean;
 }
 /** Where the reader is: see saved-run.js. */
 export type SavedRun = NonNullable<RunState['saved']> &
@@ -277,6 +281,14 @@ export interface RunState {
   isWaiting: boolean;
   /** Whether the cluster keeps serving meanwhile. */
   isServing: boolean;
+  /** Whether the latest playback ends by itself. */
+  willPause: boolean;
+  /** Whether a command or a script of the reader lies before this moment. */
+  canUndo: boolean;
+  /** Whether the reader has given a command in this run. The commands in a link are somebody else's. */
+  hasCommanded: boolean;
+  /** Whether the reader has gone forward in this run, with the main button, Play, or a click on the text. */
+  hasReadOn: boolean;
   /** Until when the headline stays; `null` if that is unknown. */
   nextSentenceNs: number | null;
   /** Whether the machine is too slow for the chosen speed. */
@@ -304,7 +316,7 @@ export interface RunState {
   verdict: Verdict | null;
   /** While the stage shows a copy of the reader's run: what it shows, and that run. */
   detour: { text: string; left: SavedRun } | null;
-  /** The section of the article that the reader has gone to last. */
+  /** The section of the article that the reader was at last. */
   section: number;
   /** The shard whose log is shown; 0 for the last one. */
   logShard: number;
@@ -330,7 +342,102 @@ export interface RunState {
   startOptions: { scenario: string; shards: number; script: string } | null;
 }
 
+/** Where the page's run comes from: see source.js. */
+export interface PageSource {
+  kind: 'engine' | 'application' | 'film' | 'recording' | 'processes';
+  /** Whether it runs our own cluster, with keys, shards and placement. A user's application is a single group. */
+  isSharded: boolean;
+  /** Whether the reader can change the run. */
+  takesCommands: boolean;
+  /** Whether the run has a virtual clock and a seed. */
+  isSimulated: boolean;
+  /** Whether others can open the same runs, so that the page has links and the course. */
+  isPublic: boolean;
+}
+
+/** What the main button says and does. controls/next.js carries it out. */
+export type Action = { label: string; about: string } & (
+  | {
+      type: /** The page is busy, or the run is over. */
+        | 'none'
+        /** Play or pause. */
+        | 'toggle'
+        | 'playEffect'
+        | 'playToAnswer'
+        /** Hurry a playing run on to its next sentence. */
+        | 'skip'
+        /** Go to the next sentence or section, and stop there. */
+        | 'step'
+        /** Play the running phase, or the next one. */
+        | 'phase'
+        | 'undo'
+        /** Return to the text of the lesson. */
+        | 'resume'
+        | 'nextRun'
+        | 'handIn'
+        /** Nothing comes next. Only a click on the button itself opens the gallery. */
+        | 'end';
+    }
+  /** `isEncore` means that the story is over, and the command only repeats a part of it. */
+  | { type: 'command'; command: Command; isEncore?: boolean }
+  /** Start a scenario, or with '' the four phases. */
+  | { type: 'visit'; scenario: string }
+);
+
+/** What the reader is doing. Each activity has a module in activity/, and other code only asks it these questions. */
+export interface ReaderActivity {
+  kind: 'phases' | 'scenario' | 'lesson' | 'exercise' | 'homework' | 'classroom' | 'film';
+  /** Whether it cannot be done without its text, which every display then shows. */
+  needsText: boolean;
+  /** Whether the reader enters a name, and hands in their work. */
+  handsIn: boolean;
+  /** Its name in the course and in links: '' for the four phases, and `null` if it has none. */
+  nameOf(state: State): string | null;
+  next(state: State): Action;
+  /** Whether next and previous move between the sections of a text. Otherwise they move between sentences. */
+  followsText(state: State): boolean;
+  /**
+   * What leads to the sentence after the newest one: the rest of a script or a phase, the effect of a command or a
+   * fault, the next phase, or the main button's command. '' if the story is over.
+   */
+  continuation(state: State): 'script' | 'phase' | 'effect' | 'command' | '';
+  /** What the reader can do. */
+  tools(state: State): {
+    commands: string[];
+    /** Requests, walls and timers. */
+    byHand: boolean;
+    /** These three stand beside the requests. */
+    ask: boolean;
+    splitAtKey: boolean;
+    setLogs: boolean;
+    /** Run the four phases, and change their load. */
+    phases: boolean;
+    /** Leave the text and go on by hand, and return to it. */
+    takeOver: boolean;
+    resume: boolean;
+  };
+  stage(state: State): {
+    /** The parts that the text has not introduced. */
+    hidden: string[];
+    /** Whether a client will send a request, so that the stage needs keys. */
+    expectsRequests: boolean;
+    /** Whether the reader builds a layout for a load. */
+    isBuilding: boolean;
+    /** Whether the page adds figures, suggestions and links to lessons. A text brings its own. */
+    hasExtras: boolean;
+  };
+  /** What Share says about a link besides its run and moment, and whether it offers a link to the start. */
+  aboutLink(state: State): { text: string; offersStart: boolean };
+  /** Whether the reader has completed it themselves, so that the course ticks it. */
+  isComplete(state: State): boolean;
+}
+
 export interface State extends RunState {
+  source: PageSource;
+  /** The store derives it after each change. */
+  activity: ReaderActivity;
+  /** The layout: see model/display.js. A phone is a page in a narrow window. */
+  display: 'page' | 'lecture' | 'frame';
   /** The homework that the reader has last opened as its teacher: from a file of their own, or in the Script tab. */
   ownHomework: { name: string; text: string; title: string; copy: StudentCopy } | null;
   /** The engine's versions; `null` until it is loaded. */
@@ -344,6 +451,8 @@ export interface State extends RunState {
   /** The length of the timeline: 0 if the page chooses it, -1 for the whole run, otherwise the last `spanNs` nanoseconds. */
   spanNs: number;
   /** The names of the commands that the engine accepts. */
+  allCommands: string[];
+  /** Those that the activity allows. The store derives them too. */
   commands: string[];
   /** The units of the course; none for real processes and for other applications. */
   units: CourseUnit[];
@@ -355,8 +464,6 @@ export interface State extends RunState {
   tab: Tab | '';
   /** Whether "Show everything" is on. */
   isDetailed: boolean;
-  /** Whether only the headline and the cluster are shown, in large type: in lecture view and in frames. */
-  isLecture: boolean;
   /** A sentence for the alert region; '' for none. */
   problem: string;
   /** A link to the earlier version of the page, offered along with this problem. */

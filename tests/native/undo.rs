@@ -1,6 +1,6 @@
 //! Undoing commands and scripts, one after the other.
 
-use shardscope_sim::{Command, NodeId, Options, Script, SeekTarget, Session};
+use shardscope_sim::{Bookmark, Command, NodeId, Options, Script, SeekTarget, Session};
 
 use crate::branches::{advance_to, rerun_branch_to};
 
@@ -46,5 +46,30 @@ fn each_undo_takes_one_command_back() {
             assert_eq!(undo(&mut session).expect("a command"), phases[..=left], "seed {seed}");
         }
         assert_eq!(undo(&mut session), None, "the run began with the first phase");
+    }
+}
+
+/// The commands of one click are one step of Undo, also on a later branch, after a reload, and in a link.
+#[test]
+fn one_undo_takes_a_whole_click_back() {
+    let mut session = opened(7);
+    session.submit(Command::Crash { node: NodeId(5) }).expect("it is up");
+    session.submit(Command::NextPhase).expect("the one before is complete");
+    advance_to(&mut session, SeekTarget::Time(3_400 * MS));
+    session.submit(Command::Restart { node: NodeId(5) }).expect("it is down");
+    session.join_last_command();
+    session.submit(Command::Crash { node: NodeId(4) }).expect("it is up");
+    assert_eq!(undo(&mut session).expect("a command").len(), 4);
+
+    let saved = session.to_text();
+    let shared = Session::shared_text(&saved, Bookmark::default()).expect("it was just written");
+    let reopened = [saved, shared].map(|text| {
+        let (mut session, _) = Session::from_text(&text).expect("it was just written");
+        let head = SeekTarget::Moment(session.head());
+        advance_to(&mut session, head);
+        session
+    });
+    for mut session in reopened.into_iter().chain([session]) {
+        assert_eq!(undo(&mut session).expect("a command"), ["phase 1", "crash n5"]);
     }
 }

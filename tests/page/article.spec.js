@@ -2,6 +2,7 @@
 
 import { readFile } from 'node:fs/promises';
 
+import { LESSON } from '../../www/activity/lesson.js';
 import { FOLLOWED_SPEED, Pacing } from '../../www/engine/pacing.js';
 import {
   allowMotion,
@@ -71,12 +72,13 @@ test('messages have one speed, however long the waits between them are', () => {
     [330e6, 333e6],
     [7000e6, 7008e6],
   ];
-  const article = { sections: [{ run: 0, stop: { atNs: 7008e6, spans } }] };
+  const article = { hasRequests: [], sections: [{ run: 0, stop: { atNs: 7008e6, spans } }] };
   const commentary = { lesson: { run: 0, isFollowed: true }, steps: [] };
   const pacing = new Pacing();
   const paceAt = (/** @type {number} */ timeNs) => {
-    const state = { article, commentary, view: { timeNs }, playing: true, chosenSpeed: 0 };
-    return [pacing.speed(/** @type {any} */ (state), 1, true), pacing.limitNs];
+    const playback = { playing: true, willPause: true, chosenSpeed: 0 };
+    const state = { activity: LESSON, article, commentary, view: { timeNs }, ...playback };
+    return [pacing.speed(/** @type {any} */ (state), 1), pacing.limitNs];
   };
   for (const [fromNs = 0, toNs] of spans) {
     // A wait must not run into the messages that follow it.

@@ -55,6 +55,20 @@ test('with ?still, a playing scene is drawn once for each sentence', async ({ pa
   await expect(page.locator('.chip.leader')).toHaveCount(2);
 });
 
+test('with ?still, Play shows a node that has restarted and caught up', {
+  tag: '@nightly',
+}, async ({ page }) => {
+  await open(page, '?speed=1&still');
+  await button(page, 'Crash n3').click();
+  await button(page, 'Play').waitFor();
+  await runPhases(page, 2);
+  await button(page, 'Play').click();
+  await button(page, 'Restart n3').click();
+  const keys = page.locator('[data-testid=keys][data-node=n3][data-shard=shard_b]');
+  await expect(keys).toBeAttached({ timeout: 20_000 });
+  await expect(button(page, 'Pause')).toBeVisible();
+});
+
 test('a printed page has the scene and the text, and no buttons', async ({ page }) => {
   await open(page);
   await runPhases(page, 2);

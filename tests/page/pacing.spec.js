@@ -2,6 +2,7 @@
 
 import { expect, test } from '@playwright/test';
 
+import { SCENARIO } from '../../www/activity/scenario.js';
 import { Pacing } from '../../www/engine/pacing.js';
 
 const FRAME_S = 1 / 60;
@@ -19,12 +20,14 @@ function play(headline, timesNs) {
     view,
     events,
     runId: 1,
+    activity: SCENARIO,
+    willPause: false,
     playing: true,
     isRunningScript: true,
     commentary: { steps: [], isNarrated: true },
   };
   const pacing = new Pacing();
-  pacing.speed(state, 0, false);
+  pacing.speed(state, 0);
   state.commentary.steps.push({
     id: 'a',
     topic: 'a',
@@ -36,7 +39,7 @@ function play(headline, timesNs) {
   return timesNs.map((timeNs) => {
     for (; view.timeNs < timeNs && nowS < 60; nowS += FRAME_S) {
       events.push({ seq: events.length, major: true });
-      view.timeNs += pacing.speed(state, nowS, false) * FRAME_S * 1e9;
+      view.timeNs += pacing.speed(state, nowS) * FRAME_S * 1e9;
     }
     return nowS;
   });

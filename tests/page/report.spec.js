@@ -19,6 +19,11 @@ test('a report names the cause of an outage, and can be read without the page', 
   await button(page, 'Find the cause').click();
   await expect(report).toContainText('The cause is "crash n1"');
   await expect(report).toContainText('a leader transfer first');
+  await expect(button(page, 'Cancel')).toBeHidden();
+  await button(page, 'Step back').click();
+  await button(page, 'Share').click();
+  await Promise.all([page.waitForEvent('download'), button(page, 'Save as a handout').click()]);
+  await expect(report).toContainText('The cause is "crash n1"');
   const title = (await report.getByRole('heading', { level: 2 }).textContent()) ?? '';
 
   const saved = page.waitForEvent('download');

@@ -2,6 +2,7 @@
 
 import { expect, test } from '@playwright/test';
 
+import { PHASES } from '../../www/activity/phases.js';
 import { Session } from '../../www/session.js';
 
 /** @import { Caller } from '../../www/engine/client.js' */
@@ -16,6 +17,7 @@ function engine() {
   const view = { timeNs: 5e9, phase, shards: [], incidents: [], captions: [], scenario: null };
   const state = {
     runId: 1,
+    activity: PHASES,
     view,
     playing: false,
     marks: [],
@@ -96,7 +98,7 @@ function engine() {
   );
   /** Polls as the page does while the run plays. */
   const play = async () => {
-    for (let i = 0; i < 30 && state.playing; i += 1) await session.poll();
+    for (let i = 0; i < 30 && state.playing; i += 1) await session.playback.poll();
   };
   return { session, state, view, client, store, play };
 }
@@ -104,9 +106,9 @@ function engine() {
 for (let answers = 0; answers < 5; answers += 1) {
   test(`a phase that is asked for ${answers} answers after a crash plays to its end`, async () => {
     const { session, state, view, client, play } = engine();
-    const crash = session.submitAndShow({ type: 'crash', node: 1 });
+    const crash = session.commands.submit({ type: 'crash', node: 1 }, 'show');
     for (let i = 0; i < answers; i += 1) await client.call('poll', 1, false);
-    await Promise.all([crash, session.nextPhase()]);
+    await Promise.all([crash, session.phases.runTo()]);
     await play();
     expect(view.phase).toEqual({ completed: 2, running: 0 });
     expect(state.playing).toBe(false);
@@ -115,27 +117,27 @@ for (let answers = 0; answers < 5; answers += 1) {
 
 test('a phase that is asked for while the effect of a crash ends plays to its end', async () => {
   const { session, view, play } = engine();
-  await session.submitAndShow({ type: 'crash', node: 1 });
-  await session.poll();
+  await session.commands.submit({ type: 'crash', node: 1 }, 'show');
+  await session.playback.poll();
   // This answer ends the effect.
-  const answer = session.poll();
-  await Promise.all([answer, session.nextPhase()]);
+  const answer = session.playback.poll();
+  await Promise.all([answer, session.phases.runTo()]);
   await play();
   expect(view.phase).toEqual({ completed: 2, running: 0 });
 });
 
 for (const [name, act, timeNs] of /** @type {const} */ ([
-  ['a reset', (/** @type {Session} */ session) => session.restart(), 5e9],
-  ['a step back', (/** @type {Session} */ session) => session.step(-1), 5e9 - 1],
-  ['a drag of the timeline', (/** @type {Session} */ session) => session.seek(3e9), 3e9],
+  ['a reset', (/** @type {Session} */ session) => session.runs.restart(), 5e9],
+  ['a step back', (/** @type {Session} */ session) => session.playback.step(-1), 5e9 - 1],
+  ['a drag of the timeline', (/** @type {Session} */ session) => session.playback.seek(3e9), 3e9],
 ])) {
   test(`the run is paused after ${name} right after a crash or a phase button`, async () => {
-    for (const first of /** @type {const} */ (['submitAndShow', 'runToPhase'])) {
+    for (const first of ['crash', 'phase']) {
       const { session, state, view, play } = engine();
       const before =
-        first === 'runToPhase'
-          ? session.runToPhase(3)
-          : session.submitAndShow({ type: 'crash', node: 1 });
+        first === 'phase'
+          ? session.phases.runTo(3)
+          : session.commands.submit({ type: 'crash', node: 1 }, 'show');
       await Promise.all([before, act(session)]);
       await play();
       expect(state.playing).toBe(false);
@@ -146,28 +148,35 @@ for (const [name, act, timeNs] of /** @type {const} */ ([
 
 test('Play right after a crash plays on', async () => {
   const { session, state, play } = engine();
-  await Promise.all([session.submitAndShow({ type: 'crash', node: 1 }), session.play()]);
+  await Promise.all([
+    session.commands.submit({ type: 'crash', node: 1 }, 'show'),
+    session.playback.play(),
+  ]);
   await play();
   expect(state.playing).toBe(true);
 });
 
 test('a phase that is asked for right after a reset runs in the new run', async () => {
   const { session, view, play } = engine();
-  await Promise.all([session.runToPhase(2), session.restart(), session.runToPhase(3)]);
+  await Promise.all([session.phases.runTo(2), session.runs.restart(), session.phases.runTo(3)]);
   await play();
   expect(view.phase).toEqual({ completed: 3, running: 0 });
 });
 
 test('what is asked about the old run changes nothing in the new one', async () => {
   const { session, view } = engine();
-  await Promise.all([session.restart(), session.seek(3e9), session.submit({ type: 'next_phase' })]);
+  await Promise.all([
+    session.runs.restart(),
+    session.playback.seek(3e9),
+    session.commands.submit({ type: 'next_phase' }),
+  ]);
   expect(view).toMatchObject({ timeNs: 5e9, phase: { running: 0 } });
 });
 
 test('after a cancelled seek, the page shows the moment that the run has reached', async () => {
   const { session, store, view } = engine();
-  const seek = session.seek(3e9);
-  session.cancelSeek();
+  const seek = session.playback.seek(3e9);
+  session.queue.cancelSeek();
   await seek;
   expect(view.timeNs).toBe(4e9);
   expect(store.reports.at(-1)).toEqual({ view });

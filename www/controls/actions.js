@@ -1,10 +1,10 @@
 // The actions for each kind of selection; tools.js shows them as buttons. Only the most common reasons to disable an
 // action are checked here: the engine refuses any impossible command.
 
-import { isOwnApplication } from '../engine/embedded.js';
 import { layoutOf } from '../moves.js';
 import { shardOf } from '../selection.js';
 import { buildWall, crossWall, sidesOf } from '../sides.js';
+import { pageSource } from '../source.js';
 
 /** @import { Command, Link, Node, Replica, SceneDetails, Selection, Shard, View } from '../types.d.ts' */
 
@@ -194,7 +194,7 @@ const ACTIONS = {
       ],
     ),
     // A user's application has no placement.
-    ...(isOwnApplication()
+    ...(!pageSource().isSharded
       ? []
       : [
           toggle(

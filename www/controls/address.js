@@ -46,12 +46,12 @@ export class Address {
     const [seed, shards] = [query.get('seed') ?? SEED, Number(query.get('shards'))];
     if (recording) {
       const text = await unpackRecording(recording);
-      engine = await session.openRecording(text, opening.at && opening);
+      engine = await session.runs.openRecording(text, opening.at && opening);
     } else if (script || file) {
       const { openLinkedScript } = await import('./script-links.js');
       await openLinkedScript(session, script, file, { seed, shards, opening });
-    } else if (scenario) await session.startScenario(scenario, { seed, opening });
-    else if (opening.at || store.state.view) await session.start(seed, shards, opening);
+    } else if (scenario) await session.runs.startScenario(scenario, { seed, opening });
+    else if (opening.at || store.state.view) await session.runs.start(seed, shards, opening);
     if (store.state.runId === runId || !(recording || opening.at)) return;
     this.#show(address.hash);
     offerVersion(store, engine, address.search + address.hash);
@@ -62,7 +62,7 @@ export class Address {
    * @returns {Promise<string>} the link
    */
   async showNow() {
-    const link = await this.linkTo(await this.session.save(), []);
+    const link = await this.linkTo(await this.session.runs.save(), []);
     this.#show(new URL(link).hash);
     return link;
   }
@@ -81,7 +81,7 @@ export class Address {
     const hasName = run?.isUnchanged && run.startOptions?.script === '';
     const fragment = hasName
       ? `${start || 'phases'}&${describeBookmark(run.bookmark)}&v=${state.versions?.engine}`
-      : await pack(await this.session.sharedText(run));
+      : await pack(await this.session.runs.sharedText(run));
     return `${pageAddress()}${query}#${fragment}`;
   }
 

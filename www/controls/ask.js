@@ -29,7 +29,7 @@ export class AskDialog {
   async open() {
     const { session } = this;
     try {
-      await session.pause();
+      await session.playback.pause();
       this.logs = await session.query('smallClusterLogs');
       [this.answers, this.entry] = [new Map(), ''];
       this.#draw();
@@ -86,8 +86,8 @@ export class AskDialog {
     this.dialog.close();
     store.receive(await session.query('finishScript', script));
     const endNs = store.state.headNs;
-    await session.seek(fromNs + 1);
-    await session.playTo(endNs);
+    await session.playback.seek(fromNs + 1);
+    await session.playback.playTo(endNs);
     store.set({ notice: text });
   }
 

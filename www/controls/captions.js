@@ -2,14 +2,19 @@
 // the run until the next one appears.
 
 import { byId } from '../dom.js';
-import { captionsOf, ENDING, isStop, momentOf, statementOf } from '../view/headline.js';
-import { placeOf } from '../view/lesson.js';
-import { continuationOf, nextAction } from '../view/next-action.js';
-import { seenCaptions } from '../view/story.js';
+import {
+  captionsOf,
+  ENDING,
+  isStop,
+  momentOf,
+  seenCaptions,
+  sentenceBeside,
+  statementOf,
+} from '../model/headline.js';
 
 /** @import { Session } from '../session.js' */
 /** @import { Store } from '../state.js' */
-/** @import { Caption, State } from '../types.d.ts' */
+/** @import { State } from '../types.d.ts' */
 
 export class CaptionSteps {
   /**
@@ -40,7 +45,7 @@ export class CaptionSteps {
     if (by < 0 && this.playing) this.cancel();
     const { cancellations } = this;
     const move = async () => {
-      await this.session.lastAction;
+      await this.session.queue.last;
       if (cancellations === this.cancellations) await this.#move(by);
     };
     const lastMove = this.lastMove.then(move, move);
@@ -56,14 +61,10 @@ export class CaptionSteps {
 
   /** @param {1 | -1} by */
   #move(by) {
-    if (placeOf(this.store.state) >= 0) return this.lesson?.move(by);
-    const { captions, index } = seenCaptions(this.store.state);
-    const nowNs = this.store.state.view?.timeNs ?? 0;
-    // A caption about the state can be the headline again after later ones. Those then lie behind it.
-    const later = captions.slice(index + 1);
-    const isAhead = (/** @type {Caption} */ other) => momentOf(other, captions) >= nowNs;
-    const next =
-      by < 0 ? (later.findLast((it) => !isAhead(it)) ?? captions[index - 1]) : later.find(isAhead);
+    const { state } = this.store;
+    if (state.activity.followsText(state)) return this.lesson?.move(by);
+    const { captions, index } = seenCaptions(state);
+    const [nowNs, next] = [state.view?.timeNs ?? 0, sentenceBeside(state, by)];
     if (next) return this.show(next.id);
     if (by < 0) return undefined;
     const last = captions[index];
@@ -85,33 +86,39 @@ export class CaptionSteps {
     // run, unless the caption is a step in the middle of a phase.
     const isStep = caption.phase > 0 ? phaseEndNs[caption.phase] === undefined : isStop(caption);
     const goesToHead = caption === captions.at(-1) && !isStep;
-    await session.seek(Math.max(momentOf(caption, captions), goesToHead ? headNs : 0), true);
+    await session.playback.seek(
+      Math.max(momentOf(caption, captions), goesToHead ? headNs : 0),
+      true,
+    );
     if (store.state.runId !== runId) return;
     // Other captions may have the same timestamp, so select this one explicitly.
     const newestId = captionsOf(store.state).at(-1)?.id ?? '';
     store.set({ caption: { id, newestId } });
-    if (id === newestId && goesToHead) session.wait();
+    if (id === newestId && goesToHead) session.waiting.begin();
   }
 
   /** Continues the run up to its next caption. */
   async #playToNext() {
     const { store, session } = this;
     const { seenCaptions: seen } = store.state;
-    const continuation = continuationOf(store.state);
-    const { command } = nextAction(store.state);
-    if (continuation === 'command' && command) {
+    const continuation = store.state.activity.continuation(store.state);
+    const action = store.state.activity.next(store.state);
+    if (continuation === 'command' && action.type === 'command') {
+      const { command } = action;
       // The last caption may lie before the end of the run, and a command in the past would open a branch.
-      await session.seek(store.state.headNs);
-      await session.submit(command);
+      await session.playback.seek(store.state.headNs);
+      await session.commands.submit(command);
       // An outage and a move have their sentences at once. A repair or a harmless crash takes time to show,
       // but that would skip the sentences of a running phase.
       const isOutage = command.type === 'crash' && statementOf(store.state)?.kind !== 'harmless';
       const isTold = isOutage || command.type === 'move' || store.state.view?.phase.running;
-      if (!isTold) await session.playEffect();
+      if (!isTold) await session.playback.playEffect();
     }
     if (continuation === 'command' || !continuation) return;
     const { cancellations } = this;
-    await session.playToSentence(continuation);
+    await (continuation === 'phase'
+      ? session.phases.playToSentence()
+      : session.playback.playToSentence(continuation));
     if (cancellations !== this.cancellations) return;
     const isCancelled = await new Promise((end) => {
       this.playing = end;
@@ -123,7 +130,8 @@ export class CaptionSteps {
     );
     if (!next) {
       // An effect can end without another sentence.
-      const isOver = continuation === 'effect' && continuationOf(store.state) !== 'effect';
+      const isOver =
+        continuation === 'effect' && store.state.activity.continuation(store.state) !== 'effect';
       await (isOver ? this.#playToNext() : this.cancel());
     } else if (later.length > 0 && !next.statement) {
       // Another sentence came at the same instant, or before the picture was complete.

@@ -2,9 +2,8 @@
 
 import { buttonById, byId, setText } from '../dom.js';
 import { remember, remembered } from '../memory.js';
+import { unitOf } from '../model/lesson.js';
 import { html, nothing, render } from '../vendor/lit-html.js';
-import { placeOf } from '../view/lesson.js';
-import { unitOf } from '../view/next-action.js';
 
 /** @import { Store } from '../state.js' */
 /** @import { CourseUnit, State } from '../types.d.ts' */
@@ -49,7 +48,7 @@ export class Course {
   update(state) {
     const { units } = this;
     const current = unitOf(state);
-    if (current && !state.isOpening) this.#note(current, isComplete(state));
+    this.note(state);
     const done = units.filter((it) => this.done.has(idOf(it))).length;
     setText(this.count, done > 0 ? `${done}/${units.length}` : '');
     const place = current?.name
@@ -66,16 +65,18 @@ export class Course {
   }
 
   /**
-   * @param {CourseUnit} unit
-   * @param {boolean} isDone
+   * Remembers the unit of this state, and ticks it if it is complete.
+   * @param {State} state
    */
-  #note(unit, isDone) {
+  note(state) {
+    const unit = unitOf(state);
+    if (!unit || state.isOpening) return;
     // Every visit begins with the four phases.
     if (unit.name && unit.name !== this.last) {
       this.last = unit.name;
       remember(LAST, this.last);
     }
-    if (!isDone || this.done.has(idOf(unit))) return;
+    if (this.done.has(idOf(unit)) || !state.activity.isComplete(state)) return;
     // Another tab may have added some.
     this.done = new Set([...this.done, ...remembered(DONE).split(' '), idOf(unit)]);
     remember(DONE, [...this.done].join(' '));
@@ -114,15 +115,3 @@ export class Course {
 
 /** @param {CourseUnit} unit */
 const idOf = ({ name }) => name || PHASES;
-
-/**
- * A lesson is complete at its last stop, and an exercise once it is solved. A homework is complete at its end.
- * @param {State} state
- */
-function isComplete(state) {
-  const { article, verdict, view } = state;
-  if (article?.homework) return state.commentary?.lesson?.run === article.runs.length - 1;
-  if (article?.sections.some(({ goal }) => goal)) return Boolean(verdict?.isSolved);
-  if (!article) return view?.phase.completed === 4;
-  return placeOf(state) >= article.sections.findLastIndex(({ stop }) => stop);
-}

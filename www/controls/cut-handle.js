@@ -2,8 +2,8 @@
 
 import { byId, setAttribute } from '../dom.js';
 import { count, keyRange } from '../format.js';
+import { handleKeyOf } from '../model/cut.js';
 import { html, render } from '../vendor/lit-html.js';
-import { handleKeyOf } from '../view/cut.js';
 import { partOf } from '../view/scale.js';
 
 /** @import { Session } from '../session.js' */
@@ -31,7 +31,7 @@ export class CutHandle {
     this.slider.addEventListener('keydown', ({ key }) => {
       const selected = key === 'Enter' && this.#select();
       if (selected)
-        session.submitAndAnswer({ type: 'split', shard: selected.id, key: selected.key });
+        session.commands.submit({ type: 'split', shard: selected.id, key: selected.key }, 'answer');
     });
   }
 

@@ -68,6 +68,12 @@ export class Dialogs {
     /** @type {HTMLDialogElement} */ (byId('help-dialog')).showModal();
   }
 
+  /** Lets the course tick the unit on screen, which may be gone by the next frame. */
+  noteProgress() {
+    const state = { ...this.store.state };
+    this.load().then((dialogs) => dialogs?.course?.note(state));
+  }
+
   openGallery() {
     return this.#open(({ gallery }) => gallery.open());
   }

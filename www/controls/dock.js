@@ -2,6 +2,7 @@
 
 import { buttonById, byId, setAttribute, setText } from '../dom.js';
 import { remember, remembered } from '../memory.js';
+import { isLarge } from '../model/display.js';
 import { selectionFor } from '../selection.js';
 
 /** @import { Store } from '../state.js' */
@@ -71,15 +72,17 @@ export function wireDock(store, embedded, startsOpen) {
   showEverything.addEventListener('click', toggleEverything);
   const chosen = remembered(KEY);
   // Lecture view has no room for panels.
-  if (!store.state.isLecture && (chosen === 'yes' || (chosen === '' && startsOpen)))
+  if (!isLarge(store.state) && (chosen === 'yes' || (chosen === '' && startsOpen)))
     toggleEverything();
   let isNew = !remembered(SEEN);
   return {
     toggleEverything,
     open,
     /** @param {State} state */
-    update({ tab, isDetailed, view }) {
-      if (isNew && (tab !== '' || view?.scenario || view?.phase.completed === 4)) {
+    update(state) {
+      const { tab, isDetailed, view, activity } = state;
+      const isPastPhases = view?.phase.completed === 4 || !activity.tools(state).phases;
+      if (isNew && (tab !== '' || isPastPhases)) {
         isNew = false;
         remember(SEEN, 'yes');
       }

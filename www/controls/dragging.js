@@ -1,9 +1,8 @@
 // Moves a replica or a crown to another node: by a drag, or by a click on one of its targets.
 
 import { byId, setText } from '../dom.js';
-import { heldPieces, moveOf } from '../moves.js';
+import { heldPieces, moveOf, thirdReplicaOf } from '../moves.js';
 import { selectionFor } from '../selection.js';
-import { thirdReplicaOf } from '../view/next-action.js';
 
 /** @import { Move } from '../moves.js' */
 /** @import { Session } from '../session.js' */
@@ -149,7 +148,7 @@ export class Dragging {
     const { store, session } = this;
     if (store.state.view) store.set(selectionFor(store.state.view, 'none:0'));
     if (!command) store.set({ notice: text });
-    else if (staysPaused) session.submit(command);
-    else session.submitAndAnswer(command);
+    else if (staysPaused) session.commands.submit(command);
+    else session.commands.submit(command, 'answer');
   }
 }

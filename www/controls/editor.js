@@ -18,6 +18,12 @@ const kept = {
   tried: { prelude: '', entry: '' },
 };
 
+/**
+ * Whether a text is a lesson, and not a plain script. Only a lesson has Markdown's code blocks.
+ * @param {string} text
+ */
+export const isLesson = (text) => /^\s*[`~]{3,}\s*(setup|run)/im.test(text);
+
 /** @param {string} example the text of a new tab */
 export function wireEditor(example) {
   try {

@@ -5,6 +5,7 @@ import { buttonById, byId } from '../dom.js';
 import { ReplayWorkers } from '../engine/replays.js';
 import { sentenceOf } from '../format.js';
 import { readText } from '../text-file.js';
+import { isLesson } from './editor.js';
 import { pack } from './links.js';
 import { pictureOf } from './pictures.js';
 import { openOwnScript } from './script-links.js';
@@ -53,27 +54,26 @@ export function wireFiles(store, session, captions, homework, marking, chooseAss
     if (!file || all.length > 1 || CONTAINERS.test(file.name)) return marking.open(all);
     try {
       const text = await readText(file);
-      const isLesson = /^\s*[`~]{3,}\s*(setup|run)/im.test(text);
       if (marking.dialog.open)
-        return await (isLesson && !SUBMISSION.test(text)
+        return await (isLesson(text) && !SUBMISSION.test(text)
           ? marking.choose(file)
           : marking.open(all));
-      if (SUBMISSION.test(text) && !isLesson) {
-        const isStudent = store.state.article?.homework && !marking.isBuiltIn && !marking.file;
+      if (SUBMISSION.test(text) && !isLesson(text)) {
+        const isStudent = store.state.activity.handsIn && !marking.isBuiltIn && !marking.file;
         return await (isStudent ? homework.resume(file) : marking.open(all));
       }
       if (!text.trim()) throw new Error(`${file.name} is empty.`);
       if (text.includes('\ufffd'))
         throw new Error(`${file.name} is not UTF-8 text: save it as UTF-8.`);
       if (!/^\s*[[{]/.test(text)) await openOwnScript(session, text, file.name);
-      else offerVersion(store, await session.openRecording(text), `#${await pack(text)}`);
+      else offerVersion(store, await session.runs.openRecording(text), `#${await pack(text)}`);
       store.set({ notice: `Opened ${file.name}` });
     } catch (error) {
       store.set({ problem: sentenceOf(error) });
     }
   };
   buttonById('save').addEventListener('click', async () =>
-    download(await session.sharedText(await session.save()), '.json'),
+    download(await session.runs.sharedText(await session.runs.save()), '.json'),
   );
   buttonById('copy-test').addEventListener('click', async () => {
     if (!chooseAssertions) return;

@@ -1,6 +1,5 @@
 // The controls of the embedded page: full screen, and a link to the whole page at the current moment.
 
-import { byId } from '../dom.js';
 import { savedRunOf } from '../saved-run.js';
 import { html, render } from '../vendor/lit-html.js';
 import { drawFullScreenButton } from './full-screen.js';
@@ -43,10 +42,6 @@ class Frame {
     this.root.className = 'whole';
     this.root.setAttribute('aria-label', 'Whole page');
     document.body.append(this.root);
-    // The page's own heading is hidden in a frame, so the headline takes its role.
-    const headline = byId('headline');
-    headline.role = 'heading';
-    headline.ariaLevel = '1';
     document.addEventListener('fullscreenchange', () => this.#draw());
     this.#draw();
   }
@@ -69,7 +64,7 @@ class Frame {
   /** @param {Event} event */
   async #open(event) {
     event.preventDefault();
-    await this.session.save();
+    await this.session.runs.save();
     await this.#updateLink();
     open(this.link, '_blank', 'noopener');
   }

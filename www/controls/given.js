@@ -86,17 +86,23 @@ export class GivenDialog {
   }
 
   async #start() {
+    const wrong = this.dialog.querySelector('input:invalid');
+    if (wrong) {
+      this.problem = `The ${wrong.ariaLabel} must be a whole number from 1 to 999, or be left empty.`;
+      return this.#draw();
+    }
     const lines = this.nodes.map(
       ({ log, term }, i) => `${nodeName(i + 1)} log ${log.join(' ')} ${term ? `term ${term}` : ''}`,
     );
     const isEmpty = this.nodes.every(({ log, term }) => log.length === 0 && !term);
     try {
-      await this.session.startFromLogs(isEmpty ? [] : lines, this.hasPaperRules);
+      await this.session.runs.startFromLogs(isEmpty ? [] : lines, this.hasPaperRules);
       this.dialog.close();
     } catch (error) {
       const reason = (error instanceof Error ? error.message : `${error}`).replace(/^.*given /, '');
       this.problem = `Raft cannot reach this state. ${reason}.`;
       this.#draw();
     }
+    return undefined;
   }
 }

@@ -1,12 +1,11 @@
 // The handles on the stage: one in each gap between two nodes, which builds or removes a wall, and with the classroom's
 // tools one on each election timer. A drag along a gap builds a wall too.
 
-import { byId, renderSvg } from '../dom.js';
+import { renderSvg } from '../dom.js';
 import { nodeName } from '../format.js';
 import { shardName } from '../selection.js';
 import { buildWall, removeWall, sidesOf } from '../sides.js';
 import { nothing, svg } from '../vendor/lit-html.js';
-import { hasClassroomTools } from '../view/next-action.js';
 
 /** @import { Session } from '../session.js' */
 /** @import { Store } from '../state.js' */
@@ -47,7 +46,7 @@ export class Handles {
   /** @param {State} state */
   update(state) {
     const [{ view, sceneDetails }, { geometry, handles }] = [state, this.scene];
-    const isOpen = hasClassroomTools(state);
+    const isOpen = state.activity.tools(state).byHand;
     const seen = [
       isOpen ? view : JSON.stringify(sceneDetails?.sides),
       geometry,
@@ -64,10 +63,7 @@ export class Handles {
       const hasWall = !sides.some((side) => side.includes(left) && side.includes(right));
       return this.#drawGap(left, right, hasWall, isOpen, geometry);
     });
-    const hadFocus = handles.contains(document.activeElement);
     renderSvg([gaps, isOpen && hasTimers ? this.#drawTimers(view, geometry) : nothing], handles);
-    // A node that has won has no timer, and the keyboard must not lose its place.
-    if (hadFocus && !handles.contains(document.activeElement)) byId('next').focus();
   }
 
   /**
@@ -114,7 +110,8 @@ export class Handles {
       const label = `Time out ${nodeName(node)}${view.shards.length > 1 ? ` in ${shardName(view, shard)}` : ''}`;
       const timeOut = (/** @type {MouseEvent} */ event) => {
         event.stopPropagation();
-        if (event.detail !== 2) this.session.submitAndAnswer({ type: 'elect', shard, node });
+        if (event.detail !== 2)
+          this.session.commands.submit({ type: 'elect', shard, node }, 'answer');
       };
       return svg`<g class="timer-handle" role="button" tabindex="-1" aria-label=${label} transform="translate(${box.x + disc.x} ${box.y + disc.y})" @click=${timeOut}>
         <circle r=${Math.max(REACH, disc.r + 2)}></circle>
@@ -128,7 +125,7 @@ export class Handles {
    */
   #setWall(node, isWanted) {
     const order = this.scene.geometry?.size.order ?? [];
-    this.session.submitTogether(({ view, sceneDetails }) => {
+    this.session.commands.submitTogether(({ view, sceneDetails }) => {
       if (!view) return [];
       const sides = sidesOf(view, sceneDetails);
       const index = sides.slice(0, -1).findIndex((side) => side.at(-1) === node);

@@ -32,7 +32,7 @@ a{color:inherit;text-decoration:none}details{display:none}.answers{display:block
  * @param {CaptionSteps} captions
  */
 export async function handoutOf(store, session, captions) {
-  const [left, { article, seenCaptions, view }] = [await session.save(), store.state];
+  const [left, { article, seenCaptions, view }] = [await session.runs.save(), store.state];
   const sections =
     article?.sections ??
     seenCaptions.flatMap((it, i) => sectionsOf(it, seenCaptions[i - 1], view?.phase.names ?? []));
@@ -45,14 +45,14 @@ export async function handoutOf(store, session, captions) {
     let picture = '';
     if (section.stop) {
       await (article ? captions.lesson?.show(i, false) : captions.show(section.stop.id));
-      await session.pause();
+      await session.playback.pause();
       picture = await takePicture(store);
     }
     const id = `${article?.runs[section.run] ?? name}-${section.stop?.id ?? slugOf(section)}`;
     parts.push(drawSection(section, id, picture, page));
   }
   delete document.body.dataset.picture;
-  if (left) await session.reopen(left);
+  if (left) await session.runs.reopen(left);
   const title = article?.title ?? view?.scenario?.title ?? 'How does a hot shard split and move?';
   const root = document.createElement('main');
   render(

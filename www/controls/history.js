@@ -34,7 +34,7 @@ export class BrowserHistory {
     this.runs = new Map();
     /** Settles when the last change of the entry is complete. */
     this.lastChange = Promise.resolve();
-    session.onReplaced = (left) => {
+    session.runs.onReplaced = (left) => {
       if (left && !left.isUnchanged && address.changes === 0) this.#push(left, location.href);
     };
     // A link to a fragment of this page also comes here, as an entry without a run.
@@ -68,7 +68,7 @@ export class BrowserHistory {
     /** @type {{ address: string, saved: string } | null} */
     const only = take(ONLY_RUN);
     if (only?.address !== location.href) return this.#reopen();
-    await this.session.openRecording(only.saved);
+    await this.session.runs.openRecording(only.saved);
     return true;
   }
 
@@ -82,14 +82,42 @@ export class BrowserHistory {
       const hash = name && `#scenario=${name}`;
       if (hash !== location.hash || !left?.isUnchanged)
         this.#push(left, hash || location.pathname + location.search);
-      await (name ? session.startScenario(name) : session.start(store.state.view?.seed ?? ''));
+      await (name
+        ? session.runs.startScenario(name)
+        : session.runs.start(store.state.view?.seed ?? ''));
     });
   }
 
-  /** Takes back the last command. Before the first one, returns to the changed run that this one has replaced. */
+  /**
+   * Deletes a branch in a new entry, so that the one before still has it.
+   * @param {number} branch
+   * @param {string} name
+   */
+  removeBranch(branch, name) {
+    return this.#change(async (left) => {
+      if (!(await this.session.branches.remove(branch))) return;
+      this.#push(left, location.href, markOf(this.store.state));
+      this.store.set({ notice: `Deleted “${name}”. Undo brings it back` });
+    });
+  }
+
+  /** Whether the reader's last change was the one that began this entry, and it has replaced something of theirs. */
+  get #undoesEntry() {
+    const { state } = this.store;
+    const { followsChanges, mark } = history.state ?? {};
+    return Boolean(followsChanges && (mark ? mark === markOf(state) : state.saved?.isUnchanged));
+  }
+
+  get canUndo() {
+    const { detour, canUndo } = this.store.state;
+    return detour !== null || canUndo || this.#undoesEntry;
+  }
+
+  /** Takes back the reader's last click that has changed the run, or has replaced it. */
   undo() {
-    const goesBack = this.store.state.saved?.isUnchanged && history.state?.followsChanges;
-    return goesBack ? history.back() : this.session.undo();
+    const [{ detour }, { runs, branches }] = [this.store.state, this.session];
+    if (detour) return runs.reopen(detour.left);
+    return this.#undoesEntry ? history.back() : branches.undo();
   }
 
   /**
@@ -103,7 +131,7 @@ export class BrowserHistory {
     document.body.classList.toggle('leaving', store.state.loadedPercent !== null);
     this.lastChange = this.lastChange.then(async () => {
       try {
-        await work(await session.save());
+        await work(await session.runs.save());
       } catch (error) {
         store.set({ problem: sentenceOf(error) });
       }
@@ -117,10 +145,11 @@ export class BrowserHistory {
   /**
    * @param {SavedRun | null} left
    * @param {string} url
+   * @param {string} [mark] of the run at this moment, if the entry does not begin with a new run
    */
-  #push(left, url) {
+  #push(left, url, mark) {
     const key = newKey();
-    history.pushState({ key, followsChanges: left?.isUnchanged === false }, '', url);
+    history.pushState({ key, followsChanges: left?.isUnchanged === false, mark }, '', url);
     this.#switchTo(key, left);
   }
 
@@ -143,7 +172,7 @@ export class BrowserHistory {
     // The entry keeps its run until that is on screen, in case the page is left meanwhile.
     runs.set(key, run);
     try {
-      await this.session.reopen(run);
+      await this.session.runs.reopen(run);
     } catch (error) {
       // The screen has another run, which must not take the place of this one.
       this.#push(null, location.href);
@@ -169,6 +198,12 @@ export class BrowserHistory {
     }
   }
 }
+
+/**
+ * Changes with each command and each new branch.
+ * @param {import('../types.d.ts').State} state
+ */
+const markOf = ({ branches, commandCount }) => `${branches.map(({ id }) => id)} ${commandCount}`;
 
 function newKey() {
   return `${ENTRY}${Date.now()}-${Math.random()}`;

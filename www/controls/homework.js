@@ -3,9 +3,8 @@
 import { copy } from '../clipboard.js';
 import { sentenceOf } from '../format.js';
 import { remember, remembered } from '../memory.js';
-import { goalOf, isOfCourse } from '../view/lesson.js';
+import { goalOf, isOfCourse, openGoalOf } from '../model/lesson.js';
 import { pageAddress } from './address.js';
-import { turnOf } from './exercise.js';
 import { save } from './files.js';
 import { HAND_IN, pack, unpack } from './links.js';
 import { fileForStudents } from './student-copy.js';
@@ -98,7 +97,7 @@ export class Homework {
   /** @param {Verdict} verdict of the moment on screen */
   #note(verdict) {
     const { state } = this.store;
-    const task = state.article ? tasksOf(state.article).indexOf(turnOf(state)) : -1;
+    const task = state.article ? tasksOf(state.article).indexOf(openGoalOf(state)) : -1;
     const { moves, attempt, isSolved, checks } = verdict;
     this.noted = verdict;
     if (moves.length === 0 || task < 0 || state.view?.timeNs !== state.headNs) return;
@@ -111,14 +110,14 @@ export class Homework {
   /** Lets the last move take effect, pauses, and notes the moves so far, even if the page has not judged them yet. */
   async keep() {
     const { store, session } = this;
-    await session.lastAction;
-    if (!this.hasBegun || turnOf(store.state) < 0 || store.state.detour) return;
+    await session.queue.last;
+    if (!this.hasBegun || openGoalOf(store.state) < 0 || store.state.detour) return;
     const endMs = performance.now() + EFFECT_MAX_MS;
-    while (store.state.playing && session.willPause && performance.now() < endMs) {
-      await session.skipSentence();
+    while (store.state.playing && store.state.willPause && performance.now() < endMs) {
+      await session.playback.skipSentence();
       await new Promise(requestAnimationFrame);
     }
-    await session.pause();
+    await session.playback.pause();
     this.#note((await session.query('judge', [], [], false)).verdict);
   }
 
@@ -158,7 +157,7 @@ export class Homework {
     this.name = name.normalize().replaceAll(INVISIBLE, '').trim();
     remember(NAME, this.name);
     const { seed } = await this.#lookUp(article);
-    await this.session.startLessonRun(0, null, '', String(seed));
+    await this.session.runs.startLessonRun(0, null, '', String(seed));
     this.isRenaming = false;
     this.store.set({});
   }

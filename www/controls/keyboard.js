@@ -1,6 +1,7 @@
 // Keyboard shortcuts for the whole page, and the arrow keys that move the focus within the scene.
 
 import { buttonById, byId } from '../dom.js';
+import { isLarge } from '../model/display.js';
 
 /** @import { Session } from '../session.js' */
 
@@ -42,9 +43,9 @@ export function wireKeyboard(
   buttonById('help').addEventListener('click', () => dialogs.openHelp());
   /** @type {Record<string, () => unknown>} */
   const actions = {
-    ' ': () => session.toggle(),
-    ArrowRight: () => (session.store.state.isLecture ? captions.move(1) : session.step(1)),
-    ArrowLeft: () => (session.store.state.isLecture ? captions.move(-1) : session.step(-1)),
+    ' ': () => session.playback.toggle(),
+    ArrowRight: () => (isLarge(session.store.state) ? captions.move(1) : session.playback.step(1)),
+    ArrowLeft: () => (isLarge(session.store.state) ? captions.move(-1) : session.playback.step(-1)),
     PageDown: () => next.go(),
     PageUp: () => captions.move(-1),
     n: () => captions.move(1),
@@ -60,7 +61,7 @@ export function wireKeyboard(
     l: () => lecture?.toggle(),
     Escape: leave,
   };
-  for (const phase of [1, 2, 3, 4]) actions[phase] = () => session.runToPhase(phase);
+  for (const phase of [1, 2, 3, 4]) actions[phase] = () => session.phases.runTo(phase);
   /** Whether the last key's action is still in progress. */
   let isActing = false;
   document.addEventListener('keydown', async (event) => {
@@ -80,8 +81,7 @@ export function wireKeyboard(
       return;
     if (key.startsWith('Page') && target.closest('#dock .scroll')) return;
     // If the page is taller than the window, these keys scroll it.
-    const { isLecture } = session.store.state;
-    if (/^(Arrow|Page)(Up|Down)$/.test(key) && !isLecture && scrolls()) return;
+    if (/^(Arrow|Page)(Up|Down)$/.test(key) && !isLarge(session.store.state) && scrolls()) return;
     if (key === ' ' && target.closest('button, summary, [role="button"]')) return;
     if (key.length === 1 && key !== ' ' && !lettersOn.checked) return;
     // The browser closes a sheet on Escape, unless the page handles the key.

@@ -2,10 +2,10 @@
 // the way on.
 
 import { byId } from '../dom.js';
+import { showsText } from '../model/display.js';
+import { ENDING, FIRST_VIEW, headlineOf } from '../model/headline.js';
+import { placeOf, unitOf } from '../model/lesson.js';
 import { html, nothing, render } from '../vendor/lit-html.js';
-import { ENDING, FIRST_VIEW, headlineOf } from '../view/headline.js';
-import { goalOf, placeOf, showsText } from '../view/lesson.js';
-import { isClassroom, nextUnitOf } from '../view/next-action.js';
 
 /** @import { Session } from '../session.js' */
 /** @import { State } from '../types.d.ts' */
@@ -37,7 +37,7 @@ export class LessonLine {
 
   /** @param {State} state */
   update(state) {
-    const name = state.article?.runs[0] ?? (isClassroom(state) ? 'classroom' : '');
+    const name = state.activity.nameOf(state) ?? '';
     if (name !== this.lesson) {
       if (name !== this.origin.lesson) this.origin = { lesson: '', hash: '' };
       [this.lesson, this.hasMetSwitch] = [name, false];
@@ -73,7 +73,7 @@ export class LessonLine {
   /** @param {State} state */
   #drawWhy(state) {
     const headline = headlineOf(state);
-    if (!headline?.why || state.commentary?.lesson) return nothing;
+    if (!headline?.why || !state.activity.stage(state).hasExtras) return nothing;
     const isFirst = headline.id === FIRST_VIEW && headline.phase > 0;
     const next = isFirst && this.course?.hasBegun ? this.course.next : null;
     if (next?.name) return this.#drawLink(next.name, 'Continue the course', next.title);
@@ -91,14 +91,13 @@ export class LessonLine {
   }
 
   /** @param {State} state */
-  #drawTry({ commentary, article }) {
-    const { lesson, hasClassroomTools } = commentary ?? {};
-    const isTask = article?.homework || goalOf(article, lesson?.run) >= 0;
-    if (lesson?.isTurn || (isTask && lesson?.isFollowed)) return nothing;
-    if (!lesson || (lesson.isFollowed && !hasClassroomTools)) return nothing;
-    return lesson.isFollowed
-      ? html`<button type="button" class="link" title="Stop the lesson here, and go on by hand" @click=${() => this.session.takeOver()}>Try it yourself</button>`
-      : html`<button type="button" class="link" @click=${() => this.steps.resume()}>Back to the lesson</button>`;
+  #drawTry(state) {
+    const { takeOver, resume } = state.activity.tools(state);
+    if (takeOver)
+      return html`<button type="button" class="link" title="Stop the lesson here, and go on by hand" @click=${() => this.session.branches.takeOver()}>Try it yourself</button>`;
+    return resume
+      ? html`<button type="button" class="link" @click=${() => this.steps.resume()}>Back to the lesson</button>`
+      : nothing;
   }
 
   /**
@@ -107,7 +106,7 @@ export class LessonLine {
    */
   #drawWayOn(state) {
     if (!state.commentary || headlineOf(state)?.id !== ENDING) return nothing;
-    const next = this.course?.hasBegun && nextUnitOf(state);
+    const next = this.course?.hasBegun && unitOf(state, 1);
     return next
       ? this.#drawLink(next.name, 'Next lesson', next.title)
       : this.#drawLink(FIRST_CHALLENGE, 'Your turn: four challenges');

@@ -29,10 +29,10 @@ export function wireLoad(session) {
     // A held arrow key changes a slider faster than runs can start.
     changes += 1;
     const change = changes;
-    await session.lastAction;
+    await session.queue.last;
     if (change !== changes) return;
     const spread = /** @type {HotKeys} */ (keys.value);
-    await session.startWithLoad({
+    await session.runs.startWithLoad({
       clients: Number(clients.value),
       keys: spread,
       key: Number(key.value),

@@ -6,9 +6,9 @@
 import { fieldOf } from '../dom.js';
 import { ReplayWorkers, WORKERS } from '../engine/replays.js';
 import { sentenceOf } from '../format.js';
+import { isOfCourse } from '../model/lesson.js';
 import { readText } from '../text-file.js';
 import { html, nothing, render } from '../vendor/lit-html.js';
-import { isOfCourse } from '../view/lesson.js';
 import { save } from './files.js';
 import { HAND_IN, unpack } from './links.js';
 import { submissionsIn } from './submissions.js';
@@ -59,7 +59,7 @@ export class Marking {
   /** Whether the page shows a homework of the course. */
   get isBuiltIn() {
     const { state } = this.store;
-    return Boolean(state.article?.homework) && isOfCourse(state);
+    return state.activity.handsIn && isOfCourse(state);
   }
 
   /** The teacher's homework: the one that they have opened or chosen last. */

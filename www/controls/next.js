@@ -1,9 +1,8 @@
-// "Next": what the main button, Page Down and the element's `next()` do. view/next-action.js chooses the action.
-
-import { nextAction } from '../view/next-action.js';
+// "Next": what the main button, Page Down and the element's `next()` do. The activity chooses the action.
 
 /** @import { Session } from '../session.js' */
 /** @import { Store } from '../state.js' */
+/** @import { Action, Command } from '../types.d.ts' */
 /** @import { CaptionSteps } from './captions.js' */
 /** @import { BrowserHistory } from './history.js' */
 
@@ -16,7 +15,7 @@ export class Next {
    * @param {Session} session
    * @param {CaptionSteps} captions
    * @param {BrowserHistory} history
-   * @param {{ openGallery(): unknown }} dialogs
+   * @param {{ noteProgress(): unknown }} dialogs
    */
   constructor(store, session, captions, history, dialogs) {
     this.store = store;
@@ -29,9 +28,11 @@ export class Next {
   }
 
   async go() {
+    const { state } = this.store;
+    if (state.isOpening) return;
     this.pending += 1;
     try {
-      await this.#act();
+      await this.#act(state.activity.next(state));
     } finally {
       this.pending -= 1;
     }
@@ -42,37 +43,67 @@ export class Next {
     const { store, session } = this;
     const endNs = (store.state.view?.timeNs ?? 0) + ACTION_MAX_NS;
     for (;;) {
-      await session.lastAction;
-      const { playing, view } = store.state;
-      const isUnderWay = this.pending > 0 || (playing && session.willPause);
+      await session.queue.last;
+      const { playing, willPause, view } = store.state;
+      const isUnderWay = this.pending > 0 || (playing && willPause);
       if (!isUnderWay || (view?.timeNs ?? 0) > endNs) return;
-      if (playing) await session.skipSentence();
+      if (playing) await session.playback.skipSentence();
       await new Promise(requestAnimationFrame);
     }
   }
 
-  async #act() {
-    const { store, session } = this;
-    const action = nextAction(store.state);
-    const { command, scenario, calls } = action;
-    if (action.busy || store.state.isOpening) return undefined;
-    if (action.skips) return session.skipSentence();
-    if (action.steps) return this.captions.move(1);
-    if (action.resumes) return this.captions.lesson?.resume();
-    if (action.goesOn) return this.captions.lesson?.goOn();
-    if (calls) return session[calls]();
-    if (action.plays) return session.toggle();
-    if (action.answers) return session.playToAnswer();
-    if (action.opensGallery) return this.dialogs.openGallery();
-    if (scenario !== undefined) return this.history.visit(scenario);
-    const { view, isRunningScript, bookmark } = store.state;
-    if (!view?.phase.running) {
-      if (command?.type === 'move') return session.submitAndAnswer(command);
-      return command ? session.submitAndShow(command) : session.nextPhase();
+  /** @param {Action} action */
+  #act(action) {
+    const [{ playback }, { lesson }] = [this.session, this.captions];
+    switch (action.type) {
+      case 'none':
+        return undefined;
+      case 'toggle':
+      case 'playEffect':
+      case 'playToAnswer':
+        return playback[action.type]();
+      case 'skip':
+        return playback.skipSentence();
+      case 'step':
+        return this.captions.move(1);
+      case 'undo':
+        return this.history.undo();
+      case 'resume':
+      case 'nextRun':
+      case 'handIn':
+        return lesson?.[action.type]();
+      case 'phase':
+        return this.#playPhase();
+      case 'command':
+        return this.#submit(action.command);
+      case 'visit':
+        this.#noteEnd();
+        return this.history.visit(action.scenario);
+      case 'end':
+        return this.#noteEnd();
     }
-    // Continue the running phase. The command may complete it at once, and the next phase must not start then.
-    if (command) session.submit(command);
+  }
+
+  #noteEnd() {
+    this.store.set({ hasReadOn: true });
+    this.dialogs.noteProgress();
+  }
+
+  /** @param {Command} command */
+  #submit(command) {
+    const { commands } = this.session;
+    if (!this.store.state.view?.phase.running)
+      return commands.submit(command, command.type === 'move' ? 'answer' : 'show');
+    commands.submit(command);
+    return this.#playPhase();
+  }
+
+  /** A command may complete the running phase at once, and the next phase must not start then. */
+  #playPhase() {
+    const { view, isRunningScript, bookmark } = this.store.state;
+    const { phases, playback } = this.session;
+    if (!view?.phase.running) return phases.runTo();
     const followsScript = isRunningScript && view.timeNs >= (bookmark?.reader.openingEndNs ?? 0);
-    return followsScript ? session.play() : session.runToPhase(view.phase.running);
+    return followsScript ? playback.play() : phases.runTo(view.phase.running);
   }
 }

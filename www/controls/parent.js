@@ -2,7 +2,6 @@
 // of that page; messages from other origins are ignored. The frame accepts `play`, `pause`, `next` and `seek`, and
 // sends `ready`, `phase`, `violation` and `time`.
 
-import { isLive } from '../engine/live.js';
 import { sentenceOf } from '../format.js';
 import { nanoseconds } from './links.js';
 
@@ -36,7 +35,12 @@ export class ParentPage {
   update(state) {
     const { view } = state;
     // The first view appears before the engine, which may still fail to load.
-    if (!view || state.loadedPercent !== null || !(state.versions || isLive())) return;
+    if (
+      !view ||
+      state.loadedPercent !== null ||
+      !(state.versions || state.source.kind === 'processes')
+    )
+      return;
     const { phase, safety, timeNs } = view;
     this.#send('ready', {});
     // A scenario has no phases.
@@ -72,11 +76,11 @@ export class ParentPage {
     }
     // A move between sentences would go on after a pause or a seek.
     this.next.captions.cancel();
-    if (name === 'play') this.session.play();
-    if (name === 'pause') this.session.pause();
+    if (name === 'play') this.session.playback.play();
+    if (name === 'pause') this.session.playback.pause();
     if (name !== 'seek') return;
     try {
-      this.session.seek(nanoseconds(String(at)), true);
+      this.session.playback.seek(nanoseconds(String(at)), true);
     } catch (error) {
       this.store.set({ problem: sentenceOf(error) });
     }

@@ -3,7 +3,6 @@
 import { buttonById, byId } from '../dom.js';
 import { SPEEDS } from '../engine/pacing.js';
 import { html, render } from '../vendor/lit-html.js';
-import { nextAction } from '../view/next-action.js';
 
 /** @import { Session } from '../session.js' */
 /** @import { Store } from '../state.js' */
@@ -18,24 +17,26 @@ const STEP_MIN_NS = 6e6;
  * @param {Session} session
  * @param {import('./next.js').Next} next
  * @param {() => unknown} undo
+ * @param {() => unknown} openGallery
  */
-export function wirePlayback(store, session, next, undo) {
+export function wirePlayback(store, session, next, undo, openGallery) {
   let hasSkipped = false;
   buttonById('next').addEventListener('click', ({ detail }) => {
-    const { skips, steps } = nextAction(store.state);
-    const repeats = Boolean(skips || steps);
+    const { type } = store.state.activity.next(store.state);
+    const repeats = type === 'skip' || type === 'step';
     // The second click of a double click is ignored, because the button has another label by then. Only skips repeat.
     if (detail > 0 && detail % 2 === 0 && !(repeats && hasSkipped)) return;
     hasSkipped = repeats;
     next.go();
+    if (type === 'end' && !store.state.isOpening) openGallery();
   });
   [...byId('phases').querySelectorAll('button')].forEach((button, i) => {
-    button.addEventListener('click', () => session.runToPhase(i + 1));
+    button.addEventListener('click', () => session.phases.runTo(i + 1));
   });
-  buttonById('play').addEventListener('click', () => session.toggle());
-  buttonById('step-forward').addEventListener('click', () => session.step(1));
-  buttonById('step-back').addEventListener('click', () => session.step(-1));
-  buttonById('reset').addEventListener('click', () => session.restart());
+  buttonById('play').addEventListener('click', () => session.playback.toggle());
+  buttonById('step-forward').addEventListener('click', () => session.playback.step(1));
+  buttonById('step-back').addEventListener('click', () => session.playback.step(-1));
+  buttonById('reset').addEventListener('click', () => session.runs.restart());
   buttonById('undo').addEventListener('click', undo);
   const cursor = /** @type {HTMLInputElement} */ (byId('cursor'));
   // The browser's own steps are too small, and stop at the edges of the visible timeline. Here, an arrow key moves by 1
@@ -49,7 +50,7 @@ export function wirePlayback(store, session, next, undo) {
     const target = ends ?? (by === undefined ? undefined : now + by * step);
     if (target === undefined) return;
     event.preventDefault();
-    session.seek(target);
+    session.playback.seek(target);
   });
   wireSpeed(store);
 }

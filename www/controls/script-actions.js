@@ -2,7 +2,7 @@
 
 import { copy } from '../clipboard.js';
 import { buttonById } from '../dom.js';
-import { editor, preludeOfTry } from './editor.js';
+import { editor, isLesson, preludeOfTry } from './editor.js';
 import { save } from './files.js';
 import { ownScenarios, saveScenario } from './own-scenarios.js';
 import { orShowMistake } from './script.js';
@@ -54,7 +54,7 @@ export function wireScriptActions(store, session) {
       .replace(/^-|-$/g, '');
     // A script with a mistake is saved as it is.
     const script = await complete().catch(() => editor.value);
-    save(new Blob([script]), `${name || 'script'}.txt`);
+    save(new Blob([script]), `${name || 'script'}.${isLesson(script) ? 'md' : 'txt'}`);
   };
   buttonById('script-save').addEventListener('click', () =>
     orShowMistake(session, 'Not saved.', saveAsScenario),

@@ -1,13 +1,13 @@
 // Scripts in URLs: `#script=…` holds the deflated text, and `?script=URL` names a file. Only the engine's own parser
 // reads a script; it is never evaluated as code.
 
-import { isOwnApplication } from '../engine/embedded.js';
+import { pageSource } from '../source.js';
 import { showScript } from './editor.js';
 import { pack, unpack } from './links.js';
 import { studentCopyOf } from './student-copy.js';
 
 /** @import { Session } from '../session.js' */
-/** @typedef {Parameters<Session['startScript']>[2]} StartOptions */
+/** @typedef {Parameters<Session['runs']['startScript']>[2]} StartOptions */
 
 /** The maximum length of a script, in characters. It is enough for a thousand lines. */
 const SCRIPT_MAX = 100_000;
@@ -29,7 +29,7 @@ export async function scriptHash(session, script) {
  * @param {string} script
  */
 async function textForOthers(session, script) {
-  if (isOwnApplication()) return script;
+  if (!pageSource().isSharded) return script;
   return (await studentCopyOf(session, script))?.text ?? session.query('textForOthers', script);
 }
 
@@ -45,7 +45,7 @@ export async function openScript(session, script, file = '', options = {}) {
   if (script.length > SCRIPT_MAX) throw new Error('This script is too long: the limit is 100 KB.');
   showScript(script);
   const text = await textForOthers(session, script);
-  await session.startScript(text, file ? `?${file}` : await pack(text), options);
+  await session.runs.startScript(text, file ? `?${file}` : await pack(text), options);
 }
 
 /**
@@ -68,9 +68,9 @@ export async function openOwnScript(session, text, name) {
  * @throws {Error} as `openScript`
  */
 export async function openOwnHomework(session, text, name) {
-  const copy = isOwnApplication() ? null : await studentCopyOf(session, text);
+  const copy = pageSource().isSharded ? await studentCopyOf(session, text) : null;
   if (!copy) return false;
-  await session.startScript(copy.text, await pack(copy.text));
+  await session.runs.startScript(copy.text, await pack(copy.text));
   const title = session.store.state.article?.title ?? '';
   session.store.set({ ownHomework: { name, text, title, copy } });
   return true;

@@ -1,10 +1,9 @@
 // The Script tab: an editor for scripts. If a script has an error, nothing runs, and the line is selected.
 
 import { buttonById, byId, setText } from '../dom.js';
-import { isOwnApplication } from '../engine/embedded.js';
 import { sentenceOf } from '../format.js';
+import { pageSource } from '../source.js';
 import { html, render } from '../vendor/lit-html.js';
-import { isClassroom } from '../view/next-action.js';
 import { editor, noteTry, showScript, wireEditor } from './editor.js';
 
 /** @import { Session } from '../session.js' */
@@ -54,14 +53,16 @@ export async function orShowMistake(session, failed, work, fromStart = true) {
 export function wireScript(session) {
   /** The run to which the displayed error belongs. */
   let run = 0;
-  wireEditor(isOwnApplication() ? OWN_EXAMPLE : EXAMPLE);
+  wireEditor(pageSource().isSharded ? EXAMPLE : OWN_EXAMPLE);
   const runScript = async (/** @type {boolean} */ fromStart) => {
-    // The new run is no classroom, so the script itself must prepare one.
-    if (fromStart && isClassroom(session.store.state))
+    const { state } = session.store;
+    // The new run lacks the logs that the reader has set, so the script itself must give them.
+    if (fromStart && state.activity.tools(state).setLogs)
       editor.value = await session.query('completeScript', editor.value, null);
     const links = fromStart && /```|~~~/.test(editor.value) && (await import('./script-links.js'));
     if (links && (await links.openOwnHomework(session, editor.value, 'the Script tab'))) return;
-    noteTry(await session.runScript(editor.value, fromStart));
+    if (fromStart) await session.runs.restartWith(editor.value);
+    noteTry(fromStart ? null : await session.commands.runScript(editor.value));
   };
   const start = (/** @type {boolean} */ fromStart) =>
     orShowMistake(session, 'Nothing was run.', () => runScript(fromStart), fromStart);
@@ -134,6 +135,9 @@ function selectLine(line) {
   if (line < 1) return;
   const lines = editor.value.split('\n');
   const start = lines.slice(0, line - 1).reduce((sum, before) => sum + before.length + 1, 0);
+  // A browser scrolls to the caret when a field gets the focus, but not to a selection.
+  editor.blur();
+  editor.setSelectionRange(start, start);
   editor.focus();
   editor.setSelectionRange(start, start + (lines[line - 1]?.length ?? 0));
 }

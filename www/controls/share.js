@@ -3,7 +3,6 @@
 
 import { copy } from '../clipboard.js';
 import { byId, fieldOf } from '../dom.js';
-import { isOwnApplication } from '../engine/embedded.js';
 import { html, nothing, render } from '../vendor/lit-html.js';
 
 /** @import { Address } from './address.js' */
@@ -23,14 +22,14 @@ export function createShareSheet(store, session, address, captions) {
     async open() {
       // A move between sentences would go on behind the sheet.
       captions.cancel();
-      if (isOwnApplication()) {
+      if (!store.state.source.isPublic) {
         const name = `seed-${store.state.view?.seed}.html`;
         render(
           html`<a href="run.html" download=${name}>Save the run as a page</a>: it opens in any browser, and shows what happened so far.`,
           byId('share-link'),
         );
         byId('share-dialog').showPopover();
-        await session.pause();
+        await session.playback.pause();
         return;
       }
       const made = captions.lastMove.then(() => address.showNow());
@@ -40,10 +39,11 @@ export function createShareSheet(store, session, address, captions) {
       const select = (/** @type {Event} */ event) => fieldOf(event).select();
       // In a frame, there is no address bar with the link.
       const field = html`<input class="link-field" readonly aria-label="Link" .value=${link} @focus=${select} />`;
-      const start = store.state.article && address.linkToStart();
-      const forOthers = html`It has your answers too. For students, copy <a href=${start}>the link to the start</a>.`;
+      const { text, offersStart } = store.state.activity.aboutLink(store.state);
+      const start = offersStart && address.linkToStart();
+      const forOthers = html` To let others begin from the start, copy <a href=${start}>this link</a> instead.`;
       render(
-        [`${notice}. `, isCopied ? nothing : field, start ? forOthers : nothing],
+        [`${notice}. `, isCopied ? nothing : field, text, start ? forOthers : nothing],
         byId('share-link'),
       );
       byId('share-dialog').showPopover();

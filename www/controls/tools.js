@@ -1,6 +1,7 @@
 // The toolbar beside the selection, with its actions. A disabled button gives the reason in its tooltip.
 
 import { buttonById, byId, setAttribute, setText } from '../dom.js';
+import { openGoalOf } from '../model/lesson.js';
 import { nameOf, selectionFor } from '../selection.js';
 import { html, render, repeat } from '../vendor/lit-html.js';
 import { buttonsFor } from './actions.js';
@@ -39,7 +40,8 @@ export class Tools {
   }
 
   /** @param {State} state */
-  update({ view, selection, commands, isDetailed, sceneDetails, commentary, dragged }) {
+  update(state) {
+    const { view, selection, commands, isDetailed, sceneDetails, commentary, dragged } = state;
     if (!view) return;
     const all = buttonsFor(view, selection, sceneDetails).filter(({ command }) =>
       commands.includes(command.type),
@@ -47,7 +49,9 @@ export class Tools {
     const areFew = all.length <= TOOLS_MAX + 1;
     this.root.toggleAttribute('hidden', all.length === 0 || dragged !== null);
     const keepsLoad =
-      !commentary || view.scenario !== null || !['shard', 'client'].includes(selection.kind);
+      !commentary ||
+      !state.activity.tools(state).phases ||
+      !['shard', 'client'].includes(selection.kind);
     this.load.toggleAttribute('hidden', keepsLoad);
     this.more.toggleAttribute('hidden', areFew);
     setAttribute(this.more, 'aria-expanded', String(this.showsAll));
@@ -72,7 +76,7 @@ export class Tools {
    * @param {boolean} staysPaused so that the user can combine several faults at one moment
    */
   #submit(id, staysPaused) {
-    const { view, selection, commentary } = this.store.state;
+    const { view, selection } = this.store.state;
     const find = (/** @type {State} */ state) =>
       state.view &&
       buttonsFor(state.view, selection, state.sceneDetails).find((it) => it.id === id);
@@ -83,14 +87,14 @@ export class Tools {
       (selection.kind === 'place' && !this.store.state.isDetailed) ||
       button.command.type === 'drop_message' ||
       (button.command.type === 'split' && this.scene.geometry?.isStacked) ||
-      (commentary?.lesson?.isTurn && innerWidth < PHONE_MAX)
+      (openGoalOf(this.store.state) >= 0 && innerWidth < PHONE_MAX)
     )
       this.store.set(selectionFor(view, 'none:0'));
     const commandsFor = (/** @type {State} */ state) => {
       const now = find(state);
       return now?.label === button.label ? [...now.before, now.command] : [];
     };
-    this.session.submitTogether(commandsFor, staysPaused ? undefined : 'answer');
+    this.session.commands.submitTogether(commandsFor, staysPaused ? undefined : 'answer');
   }
 
   /**
@@ -118,7 +122,7 @@ export class Tools {
    * @param {number[]} [ids] the selected one if it is left out
    */
   toggleCrash(ids = [this.store.state.selection.node]) {
-    this.session.submitTogether(({ view }) => {
+    this.session.commands.submitTogether(({ view }) => {
       const nodes = view?.nodes.filter(({ id }) => ids.includes(id)) ?? [];
       if (nodes.length === 0)
         this.store.set({ notice: 'Select a node first: K then crashes it, or restarts it' });

@@ -1,6 +1,8 @@
 // Finds the worker and the engine. They are separate files, or text blocks in the page if `cargo xtask dist` wrote it as a single file. Used by
 // main.js, client.js and download.js.
 
+import { pageSource } from '../source.js';
+
 /** @import { IncidentReport } from '../types.d.ts' */
 
 /** @param {string} id */
@@ -18,28 +20,13 @@ export function workerAddress() {
 /** The engine source for a user's application, which runs in the process that serves this page. */
 export const OWN_APPLICATION = 'own application';
 
-/** Whether this page shows a user's application. The server or the file that provides the page sets the attribute. */
-export function isOwnApplication() {
-  return document.documentElement.hasAttribute('data-application') || isRecorded();
-}
-
 /** The seed of the application that is shown, if its server names one. */
 export function ownSeed() {
   return document.documentElement.getAttribute('data-application') ?? '';
 }
 
-/** Whether this page shows a recording of the user's real processes. */
-export function isRecorded() {
-  return document.documentElement.hasAttribute('data-recorded');
-}
-
-/** Whether this page is a file with a film of a run. */
-export function hasFilm() {
-  return document.getElementById('film') !== null;
-}
-
 /**
- * The report in such a file, if it has one.
+ * The report in a file with a film, if it has one.
  * @returns {IncidentReport | null}
  */
 export function embeddedReport() {
@@ -59,7 +46,7 @@ export function embeddedFirstView() {
  * @returns {string | ArrayBuffer | null}
  */
 export function embeddedSource() {
-  if (isOwnApplication()) return OWN_APPLICATION;
+  if (!pageSource().isSharded) return OWN_APPLICATION;
   return isSingleFile() ? bytesOf('embedded-engine') : null;
 }
 

@@ -387,8 +387,11 @@ export class EngineHost {
     return this.#now.reporter.report();
   }
 
-  /** @param {Command} command */
-  async submit(command) {
+  /**
+   * @param {Command} command
+   * @param {boolean} joins whether it comes from the same click as the command before it
+   */
+  async submit(command, joins) {
     const { run, reporter } = this.#now;
     await run.catchUp();
     if (run.article) this.#engine.checkMove(command);
@@ -397,6 +400,7 @@ export class EngineHost {
     const endsLesson = run.commentary()?.lesson?.isFollowed && run.position.isRunningScript;
     if (command.type === 'elect' || command.type === 'pre_vote') this.#outlastLeases(command);
     run.submit(command);
+    if (joins) this.#simulator.joinLastCommand();
     if (endsLesson) {
       this.#simulator.runScript('');
       run.advance({ to: 'moment', at: run.moment }, NO_STOPS, Number.POSITIVE_INFINITY);

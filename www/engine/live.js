@@ -34,11 +34,6 @@ export const COMMANDS = [
 export const ONLY_SIMULATED =
   'Only the simulator can do this: the time of real processes cannot be stopped or turned back.';
 
-/** Whether this page is connected to real processes. Their server marks the page. */
-export function isLive() {
-  return document.documentElement.hasAttribute('data-live');
-}
-
 /** @param {number} ms */
 function sleep(ms) {
   return new Promise((resolve) => setTimeout(resolve, ms));

@@ -1,10 +1,11 @@
 // Chooses the speed of virtual time if the user has not. It shows a sentence, plays its event, and then moves slowly
 // towards the next sentence until this one is read. Then it speeds up. Used by loop.js.
 
+import { showsText } from '../model/display.js';
+import { flightsOf } from '../model/flights.js';
+import { captionsOf, identityOf, isCatchingUp, TIMING_OUT_PERMILLE } from '../model/headline.js';
+import { stretchOf } from '../model/lesson.js';
 import { nodeAtEnd } from '../selection.js';
-import { flightsOf } from '../view/flights.js';
-import { captionsOf, identityOf, isCatchingUp, TIMING_OUT_PERMILLE } from '../view/headline.js';
-import { isBuilding, showsText, stretchOf } from '../view/lesson.js';
 
 /** @import { State, View } from '../types.d.ts' */
 
@@ -66,17 +67,16 @@ export class Pacing {
   /**
    * @param {State} state
    * @param {number} nowS wall time in seconds
-   * @param {boolean} willPause whether the run pauses by itself
    * @returns {number} virtual seconds a second
    */
-  speed(state, nowS, willPause) {
+  speed(state, nowS) {
     const { view, runId } = state;
     this.limitNs = Number.POSITIVE_INFINITY;
     this.wasPlaying &&= !state.isServing;
     if (state.isServing && view) return isQuiet(view) ? BETWEEN_MESSAGES_SPEED : FOLLOWED_SPEED;
     if (state.chosenSpeed > 0 || !view) return state.chosenSpeed || FOLLOWED_SPEED;
     // In an exercise, the reader already knows the steps of a move, and wants its result.
-    if (isBuilding(state) && willPause)
+    if (state.activity.stage(state).isBuilding && state.willPause)
       return state.commentary?.owesAnswer ? BUILDING_SPEED : WAITING_SPEED;
     if (runId !== this.runId) Object.assign(this, new Pacing(), { runId });
     const headline = captionsOf(state).at(-1);
@@ -116,7 +116,7 @@ export class Pacing {
     const rising = FOLLOWED_SPEED * 2 ** ((nowS - this.quietFromS) / DOUBLE_S);
     const showsSnapshots = headline?.topic === 'snapshot' || !state.commentary?.isNarrated;
     const limits = showsSnapshots ? snapshotSpeeds(state) : [];
-    return Math.min(rising, highestSpeed(state, view, willPause), ...limits);
+    return Math.min(rising, highestSpeed(state, view), ...limits);
   }
 
   /**
@@ -151,9 +151,8 @@ export class Pacing {
 /**
  * @param {State} state
  * @param {View} view
- * @param {boolean} willPause
  */
-function highestSpeed(state, view, willPause) {
+function highestSpeed(state, view) {
   const isRunningOut = view.replicas.some(
     ({ role, electionLeftPermille: left }) =>
       role === 'follower' && left && left < TIMING_OUT_PERMILLE,
@@ -161,7 +160,7 @@ function highestSpeed(state, view, willPause) {
   if (state.commentary?.isNarrated && isRunningOut) return TIMER_SPEED;
   if (state.isRunningScript && state.commentary?.isNarrated) return SCENARIO_SPEED;
   const isWaiting =
-    willPause ||
+    state.willPause ||
     view.phase.running > 0 ||
     state.isRunningScript ||
     state.commentary?.owesAnswer ||

@@ -1,7 +1,7 @@
 // Advances a run while it plays, at the chosen speed or as fast as the machine can. Used by host.js.
 
 import { sentenceOf } from '../format.js';
-import { identityOf } from '../view/headline.js';
+import { identityOf } from '../model/headline.js';
 import { yieldToMessages } from './messages.js';
 import { awaitsFigures, FIGURES_NS, NO_STOPS } from './stops.js';
 

@@ -3,7 +3,7 @@
 // the new part of the run's film. Only a command in the past reruns the application. Used by module.js.
 
 import { clock } from '../format.js';
-import { isRecorded } from './embedded.js';
+import { pageSource } from '../source.js';
 import { Film } from './film.js';
 import { FilmEngine } from './film-engine.js';
 import { NO_STOPS } from './stops.js';
@@ -42,6 +42,7 @@ const CALLS = /** @type {const} */ ([
   'save',
   'sharedText',
   'scriptToHere',
+  'joinLastCommand',
   'renameBranch',
   'removeBranch',
   'compareWithSummary',
@@ -346,6 +347,6 @@ export function openProcess() {
  */
 export function openFilm(film) {
   const at = Number(document.getElementById('film')?.getAttribute('data-opens-at-ns'));
-  const refusal = isRecorded() ? RECORDED : ONLY_FILM;
+  const refusal = pageSource().isSimulated ? ONLY_FILM : RECORDED;
   return { playback: new FilmEngine(film), opening: () => [{ to: 'time', at }], refusal };
 }

@@ -78,7 +78,9 @@ export class Reporter {
       commandCount: run.position.commands,
       scriptError,
       bookmark: run.bookmark(),
-      ...(isProgress ? {} : { saved: run.save() }),
+      ...(isProgress
+        ? {}
+        : { saved: run.save(), canUndo: Boolean(run.source.simulator?.beforeLastCommand()) }),
     };
   }
 }

@@ -1,7 +1,7 @@
 // The run that the engine simulates: its position, its view, and seeking. Each run has its own `Run`. Used by host.js, player.js and
 // reporter.js.
 
-import { identityOf, shownCaptions } from '../view/headline.js';
+import { identityOf, shownCaptions } from '../model/headline.js';
 import { Keyframing } from './keyframing.js';
 import { send, yieldToMessages } from './messages.js';
 import { required } from './source.js';

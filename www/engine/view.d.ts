@@ -17,6 +17,8 @@ export declare class Engine {
   startReplay(plan: string, seed: string): null;
   /** Carries out a command. In the past, it opens a new branch. */
   submit(command: Command): null;
+  /** Makes the last command a part of the click that gave the one before it. */
+  joinLastCommand(): null;
   /** Runs a script, starting at the current moment. */
   runScript(text: string): null;
   /** The line for which `runScript`, or else `restart`, refuses a script; `null` if no line is to blame. */
@@ -1400,7 +1402,7 @@ export type ReaderState = {
   answers: string | null,
   /** Earlier links and files have only the index of the answer to their run's question. */
   guess: number | null,
-  /** The current section of a lesson, if it has no stop. */
+  /** The current section of a lesson if it has no stop, or the section at which the reader has left the lesson. */
   section: number | null,
   /** The key at which the reader has left the handle of the cut. */
   cutKey: number | null,

@@ -1,14 +1,22 @@
 // The text of a lesson beside the stage, with its questions and goals. Where there is no room for the text, the question stands
 // below the headline.
 
-import { turnOf } from '../controls/exercise.js';
 import { tasksOf } from '../controls/homework.js';
 import { buttonById, byId } from '../dom.js';
+import { showsText } from '../model/display.js';
+import {
+  askedOf,
+  foldOf,
+  goalOf,
+  isAsking,
+  openGoalOf,
+  placeOf,
+  questionOf,
+} from '../model/lesson.js';
 import { guard, html, nothing, render } from '../vendor/lit-html.js';
 import { drawDeviation } from './deviations.js';
 import { drawDetour, drawGoal, drawScore } from './goal.js';
 import { drawHandIn, drawLogs, drawName, drawProgress, drawTask } from './homework.js';
-import { askedOf, foldOf, goalOf, isAsking, isBuilding, placeOf, showsText } from './lesson.js';
 import { drawProse } from './prose.js';
 
 /** @import { LessonSteps } from '../controls/lesson-steps.js' */
@@ -43,7 +51,7 @@ export class ArticleView {
   /** @param {State} state */
   update(state) {
     const { article, answers } = state;
-    const [turn, isReading] = [turnOf(state), showsText(state)];
+    const [turn, isReading] = [openGoalOf(state), showsText(state)];
     const place = Math.max(placeOf(state), turn);
     const asks = isAsking(state) && !state.playing;
     document.body.classList.toggle('reading', isReading);
@@ -52,9 +60,10 @@ export class ArticleView {
       turn < 0 ? place >= 0 : Boolean(state.saved?.isUnchanged),
     );
     document.body.classList.toggle('unsolved', turn >= 0 && !state.verdict?.isSolved);
-    document.body.classList.toggle('building', isBuilding(state));
+    const { isBuilding } = state.activity.stage(state);
+    document.body.classList.toggle('building', isBuilding);
     // The tools of an exercise take room too.
-    const room = FEW_NODES - Number(turn >= 0 && !isBuilding(state));
+    const room = FEW_NODES - Number(turn >= 0 && !isBuilding);
     document.body.classList.toggle('crowded', (state.view?.nodes.length ?? 0) > room);
     document.body.classList.toggle('asking', asks);
     render(isReading ? nothing : this.#drawAlone(state, asks), this.belowHeadline);
@@ -86,7 +95,7 @@ export class ArticleView {
     const [[article, place, , answers], last] = [this.seen, this.followed];
     const result = state.detour ?? (isTurn && (state.verdict?.isSolved || state.verdict?.deadEnd));
     this.followed = [article, place, result];
-    const isByHand = isTurn ? !state.saved?.isUnchanged : state.article?.homework;
+    const isByHand = isTurn ? !state.saved?.isUnchanged : state.activity.handsIn;
     const isSame = last[0] === article && last[1] === place;
     if (result && (result !== last[2] || before.length === 0))
       this.root
@@ -105,14 +114,14 @@ export class ArticleView {
   #draw(state, article, place) {
     const { title, paper, sections, rule } = article;
     const { homework } = this.steps;
-    const [run, turn] = [state.commentary?.lesson?.run, turnOf(state)];
+    const [run, turn] = [state.commentary?.lesson?.run, openGoalOf(state)];
     const fold = foldOf(state);
     const second = sections.findIndex(({ run }) => run > 0);
     const prose = (/** @type {Prose[]} */ all) => guard([all], () => drawProse(all));
     const drawSection = (/** @type {ArticleSection} */ section, /** @type {number} */ i) => {
       const { heading, body, stop, question } = section;
       // A homework shows one exercise at a time, so that no question stands beside the wrong logs.
-      const isClosed = article.homework && i > 0 && section.run !== run;
+      const isClosed = state.activity.handsIn && i > 0 && section.run !== run;
       const isFirst = sections.findIndex((it) => it.run === section.run && it.stop) === i;
       // The text after a goal may give its solution away.
       const goalAt = goalOf(state.article, section.run);
@@ -128,10 +137,10 @@ export class ArticleView {
           ${isClosed ? drawProgress(article, section.run, homework) : prose(body)}${drawDeviation(stop ?? undefined)}
           ${i === second && rule ? html`<p class="deviation"><button type="button" aria-haspopup="dialog" @click=${() => buttonById('explain').click()}>Show the code of this rule</button></p>` : nothing}
         </section>
-        ${question ? this.#drawQuestion(question, i, state.answers[i], i === fold && isAsking(state)) : nothing}
+        ${question ? this.#drawQuestion(question, i, state.answers[i], i === questionOf(state)) : nothing}
         ${isClosed ? nothing : this.#drawTask(state, article, i)}`;
     };
-    if (article.homework)
+    if (state.activity.handsIn)
       return html`<h2>${title}</h2>${this.marking.isBuiltIn ? html`<p class="paper">For practice: you can check your answers</p>` : nothing}${sections.slice(0, 1).map(drawSection)}${drawName(homework)}
         ${homework.hasBegun ? sections.map((it, i) => (i > 0 ? drawSection(it, i) : nothing)) : nothing}
         ${drawHandIn(article, homework, this.marking)}`;
@@ -151,7 +160,7 @@ export class ArticleView {
     const { task, goal, stop } = article.sections[index] ?? {};
     const number = tasksOf(article).indexOf(index);
     if (task) return [stop ? drawLogs(task.logs) : nothing, drawTask(task, number, steps.homework)];
-    if (!goal || index !== turnOf(state))
+    if (!goal || index !== openGoalOf(state))
       return goal ? html`<p class="goal">Your turn begins at this stop.</p>` : nothing;
     const { homework } = steps;
     const startAgain = async () => {
@@ -186,10 +195,10 @@ export class ArticleView {
    */
   #drawAlone(state, asks) {
     if (state.detour) return drawDetour(state.detour.text);
-    const goal = state.article?.sections[turnOf(state)]?.goal;
+    const goal = state.article?.sections[openGoalOf(state)]?.goal;
     if (goal)
       return html`<p role="status"><b>Goal:</b> ${goal.items.join(' ')} ${drawScore(goal, state)}</p>`;
-    const index = asks ? foldOf(state) : askedOf(state);
+    const index = asks ? questionOf(state) : askedOf(state);
     const question = state.article?.sections[index]?.question;
     if (question && asks) return this.#drawQuestion(question, index, undefined, true);
     const result = question?.answers[state.answers[index] ?? -1];
@@ -212,7 +221,7 @@ export class ArticleView {
     const isFirst = root.querySelector('.stop') === current;
     // The first stop leaves the title in view, unless that would hide the heading of an exercise.
     const headingEnd = current.offsetTop + (current.querySelector('h3')?.offsetHeight ?? 0) + 24;
-    const start = turnOf(state) < 0 ? 0 : Math.max(0, headingEnd - root.clientHeight);
+    const start = openGoalOf(state) < 0 ? 0 : Math.max(0, headingEnd - root.clientHeight);
     const top = hasAnswered
       ? Math.max(root.scrollTop, showsEnd)
       : Math.min(isFirst ? start : current.offsetTop - 4, Math.max(showsEnd, root.scrollTop));

@@ -12,8 +12,12 @@ import { scaleOf } from './time-scale.js';
 const HEIGHT = 8;
 
 export class Branches {
-  /** @param {Session} session */
-  constructor(session) {
+  /**
+   * @param {Session} session
+   * @param {import('../controls/history.js').BrowserHistory} history
+   */
+  constructor(session, history) {
+    this.history = history;
     this.session = session;
     this.root = byId('branches');
     this.width = 0;
@@ -61,10 +65,10 @@ export class Branches {
       const [left, right] = [Math.max(0, x(Math.max(from, beginNs))), x(to)];
       return right > left ? `M${left} 0H${Math.max(right, left + 1.5)}v${HEIGHT}H${left}z` : '';
     };
-    const visit = () => this.session.openBranch(id);
+    const visit = () => this.session.branches.open(id);
     const change = current
       ? { sign: '✎', label: `Rename ${name}`, act: () => this.#rename(id, name) }
-      : { sign: '×', label: `Delete ${name}`, act: () => this.session.removeBranch(id) };
+      : { sign: '×', label: `Delete ${name}`, act: () => this.history.removeBranch(id, name) };
     // The engine reports outcomes only when the run pauses.
     const outcome = current && playing ? 'playing' : describeOutcome(result);
     return html`<li aria-current=${current ? 'true' : nothing}>
@@ -86,7 +90,7 @@ export class Branches {
    */
   #rename(id, name) {
     const answer = prompt('Name of this branch:', name)?.trim();
-    if (answer) this.session.renameBranch(id, answer);
+    if (answer) this.session.branches.rename(id, answer);
   }
 }
 

@@ -12,8 +12,8 @@ import {
   setText,
 } from '../dom.js';
 import { hue, keyRange, plural, roleWord } from '../format.js';
+import { TIMING_OUT_PERMILLE } from '../model/headline.js';
 import { shardLetter, shardName } from '../selection.js';
-import { TIMING_OUT_PERMILLE } from './headline.js';
 import { fitting, sizeToFit, widthOf } from './measure.js';
 import { hasKeys } from './scale.js';
 

@@ -107,7 +107,7 @@ export class Clients {
   /** Goes to the moment at which the selected operation ended. */
   #seek() {
     const completed = this.#selectedOperation()?.completed;
-    if (completed) this.session.explain(completed);
+    if (completed) this.session.playback.explain(completed);
   }
 
   /**

@@ -91,8 +91,8 @@ export class Compare {
   }
 
   #compare() {
-    if (this.other) return this.session.compareWithSummary(this.other.summary);
-    return this.session.compareWithBranch(this.#choices().chosen?.id ?? null);
+    if (this.other) return this.session.branches.compareWithSummary(this.other.summary);
+    return this.session.branches.compareWith(this.#choices().chosen?.id ?? null);
   }
 
   async #compareWithAnotherSeed() {

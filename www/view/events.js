@@ -2,8 +2,8 @@
 
 import { byId, setAttribute } from '../dom.js';
 import { CAUSES_NOTE, hue, timeOfDay } from '../format.js';
-import { shardOf } from '../selection.js';
 import { violationEvent } from '../marks.js';
+import { shardOf } from '../selection.js';
 import { guard, html, nothing, render, repeat } from '../vendor/lit-html.js';
 
 /** @import { Session } from '../session.js' */
@@ -54,7 +54,8 @@ export class Events {
       const look = `${name === 'violation' ? ' violation' : ''}${isSelected ? ' chosen' : ''}`;
       // The causes of the last event before a test's failure are not necessarily the causes of the failure.
       const isFailure = name === 'violation' && !violation?.id;
-      const press = () => (isFailure ? this.session.seek(timeNs + 1) : this.session.explain(seq));
+      const press = () =>
+        isFailure ? this.session.playback.seek(timeNs + 1) : this.session.playback.explain(seq);
       const isExplained = seq === explained.seq && !isFailure;
       return html`<li class="${hue(event.shard)}${look}${isExplained ? ' explained' : ''}">
         <button type="button" @click=${press}><b>${seconds(timeNs)}</b> ${text}</button>

@@ -6,10 +6,10 @@ import { GivenDialog } from '../controls/given.js';
 import { buttonById, byId, setAttribute, setText } from '../dom.js';
 import { awaitsFigures, FIGURES_NS } from '../engine/stops.js';
 import { count, span } from '../format.js';
+import { isLarge } from '../model/display.js';
+import { ENDING, FIRST_VIEW, headlineOf, stopOf } from '../model/headline.js';
 import { html, nothing, render } from '../vendor/lit-html.js';
 import { GLYPHS } from './entries.js';
-import { ENDING, FIRST_VIEW, headlineOf, stopOf } from './headline.js';
-import { hasClassroomTools, isClassroom } from './next-action.js';
 
 /** @import { Session } from '../session.js' */
 /** @import { Command, Excerpt, Shard, SplitEntry, State, Topic, View } from '../types.d.ts' */
@@ -48,7 +48,7 @@ export class Exhibit {
     setText(this.button, (!IS_NARROW.matches && code) || 'Tell me more');
     const { client, holdsTimers = false } = state.commentary ?? {};
     render(
-      client && hasClassroomTools(state)
+      client && state.activity.tools(state).byHand
         ? this.#drawTools(client.nextWrite, holdsTimers, state.view, state)
         : evidenceFor(stop, state, state.view),
       this.evidence,
@@ -65,22 +65,20 @@ export class Exhibit {
     const { session } = this;
     /** @type {(command: string, button: unknown) => unknown} */
     const ifAllowed = (command, button) => (state.commands.includes(command) ? button : nothing);
-    const [shard, isTurn] = [shards[0], state.commentary?.lesson?.isTurn];
-    // The search would solve a task for its reader.
-    const canAsk = shards.length === 1 && !state.article?.homework && !isTurn;
+    const [shard, tools] = [shards.length === 1 && shards[0], state.activity.tools(state)];
     /** @type {Command[]} */
     const repairs = nodes
       .filter((it) => it.noClients)
       .map(({ id }) => ({ type: 'reconnect', node: id, to: 'clients' }));
-    const reconnect = () => session.submitTogether(() => [...repairs], 'answer');
+    const reconnect = () => session.commands.submitTogether(() => [...repairs], 'answer');
     return html`<span class="by-hand">
-      ${ifAllowed('write', html`<button type="button" @click=${() => session.submitAndAnswer({ type: 'write', key, value })}>Write ${value}</button>`)}
-      ${ifAllowed('read', html`<button type="button" aria-label="Read key ${key}" @click=${() => session.submitAndAnswer({ type: 'read', key })}>Read <span class="roomy">key ${key}</span></button>`)}
-      ${isTurn && shards.length === 1 && shard && key > shard.first ? ifAllowed('split', html`<button type="button" @click=${() => session.submitAndAnswer({ type: 'split', shard: shard.id, key })}>Split at key ${key}</button>`) : nothing}
+      ${ifAllowed('write', html`<button type="button" @click=${() => session.commands.submit({ type: 'write', key, value }, 'answer')}>Write ${value}</button>`)}
+      ${ifAllowed('read', html`<button type="button" aria-label="Read key ${key}" @click=${() => session.commands.submit({ type: 'read', key }, 'answer')}>Read <span class="roomy">key ${key}</span></button>`)}
+      ${tools.splitAtKey && shard && key > shard.first ? ifAllowed('split', html`<button type="button" @click=${() => session.commands.submit({ type: 'split', shard: shard.id, key }, 'answer')}>Split at key ${key}</button>`) : nothing}
       ${repairs.length > 0 && state.commands.includes('reconnect') ? html`<button type="button" title="Let the client reach all nodes again" @click=${reconnect}>Reconnect</button>` : nothing}
-      ${canAsk ? html`<button type="button" aria-haspopup="dialog" aria-label="Ask the cluster" title="Who can win? Can this entry be lost?" @click=${() => this.ask.open()}>Ask <span class="roomy">the cluster</span></button>` : nothing}
-      ${isClassroom(state) ? html`<button type="button" aria-haspopup="dialog" @click=${() => this.given.open()}>Set the logs</button>` : nothing}
-      ${ifAllowed('release_timers', html`<button type="button" class="rule timers" role="switch" aria-checked=${holdsTimers} @click=${() => (holdsTimers ? session.submitAndShow({ type: 'release_timers' }) : session.submit({ type: 'hold_timers' }))}><i></i>Hold timers</button>`)}
+      ${tools.ask && shard ? html`<button type="button" aria-haspopup="dialog" aria-label="Ask the cluster" title="Who can win? Can this entry be lost?" @click=${() => this.ask.open()}>Ask <span class="roomy">the cluster</span></button>` : nothing}
+      ${tools.setLogs ? html`<button type="button" aria-haspopup="dialog" @click=${() => this.given.open()}>Set the logs</button>` : nothing}
+      ${ifAllowed('release_timers', html`<button type="button" class="rule timers" role="switch" aria-checked=${holdsTimers} @click=${() => (holdsTimers ? session.commands.submit({ type: 'release_timers' }, 'show') : session.commands.submit({ type: 'hold_timers' }))}><i></i>Hold timers</button>`)}
     </span>`;
   }
 }
@@ -91,7 +89,7 @@ export class Exhibit {
  * @param {View} view
  */
 function evidenceFor(stop, state, view) {
-  if (state.commentary?.lesson) return nothing;
+  if (!state.activity.stage(state).hasExtras) return nothing;
   const { performance, performanceBefore } = state.sceneDetails ?? {};
   const headline = headlineOf(state);
   const isResult = awaitsFigures(headline) && (stop === 'moved' || stop === 'leads');
@@ -110,7 +108,7 @@ function evidenceFor(stop, state, view) {
   if (shard && stop === 'two-shards') return drawImpact(state, view, shard);
   if (stop === FIRST_VIEW && !IS_NARROW.matches && state.sceneDetails?.keysPerCell === 1)
     return html`<span class="tip">Each cell is a key, and lights up at a write. Heartbeats refill a follower’s ring, its election timer.</span>`;
-  if (!IS_NARROW.matches || !stop || state.isLecture) return nothing;
+  if (!IS_NARROW.matches || !stop || isLarge(state)) return nothing;
   if (stop === FIRST_VIEW)
     return html`<span class="tip"><b>ShardScope</b> runs a real Raft cluster (OpenRaft) in this tab.</span>`;
   return stop === 'start'

@@ -2,11 +2,11 @@
 // is loaded when it is first needed. In a wide window, the dialog stands beside the scene, and on a phone below it.
 
 import { buttonById, byId } from '../dom.js';
+import { seenCaptions, stopOf } from '../model/headline.js';
 import { html, nothing, render } from '../vendor/lit-html.js';
 import { drawDeviation } from './deviations.js';
-import { stopOf } from './headline.js';
 import { highlight } from './highlight.js';
-import { drawNames, emphasize, fresh, seenCaptions } from './story.js';
+import { drawNames, emphasize, fresh } from './story.js';
 
 /** @import { CaptionSteps } from '../controls/captions.js' */
 /** @import { Session } from '../session.js' */
@@ -34,7 +34,7 @@ export class Explanation {
     button.disabled = false;
     button.addEventListener('click', () => {
       if (this.dialog.open) return this.dialog.close();
-      session.pause();
+      session.playback.pause();
       // After a failure, opening the dialog tries again.
       this.loading = null;
       this.dialog.setAttribute('closedby', IS_DOCKED.matches ? 'none' : 'any');

@@ -222,21 +222,21 @@ export class Futures {
     const { runId } = this;
     if (runId !== this.store.state.runId) return;
     if (steps >= 0) {
-      await this.session.branchWithSeed(source.plan, branch, steps, Number(seed));
+      await this.session.branches.replayWithSeed(source.plan, branch, steps, Number(seed));
       return;
     }
-    const ownRun = this.ownRun ?? (await this.session.save());
+    const ownRun = this.ownRun ?? (await this.session.runs.save());
     // Saving has waited for earlier actions, which may have replaced the run.
     if (runId !== this.store.state.runId) return;
     this.ownRun = ownRun;
-    await this.session.openReplay(source.plan, seed);
+    await this.session.runs.openReplay(source.plan, seed);
     this.#keep();
   }
 
   async #return() {
     const { ownRun } = this;
     try {
-      if (ownRun) await this.session.reopen(ownRun);
+      if (ownRun) await this.session.runs.reopen(ownRun);
       this.ownRun = null;
     } catch (error) {
       // The user cancelled the seek, and can try again.

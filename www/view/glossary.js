@@ -1,8 +1,8 @@
 // The glossary of the help, with TiKV's names, and what the help says about this build.
 
 import { byId } from '../dom.js';
-import { isOwnApplication } from '../engine/embedded.js';
 import { bytes } from '../format.js';
+import { pageSource } from '../source.js';
 import { html, render } from '../vendor/lit-html.js';
 
 /** @import { State } from '../types.d.ts' */
@@ -83,7 +83,7 @@ const list = (entries) =>
   entries.map(([name, meaning]) => html`<dt>${name}</dt><dd>${meaning}</dd>`);
 
 export function fillGlossary() {
-  render(list(isOwnApplication() ? OWN_WORDS : WORDS), byId('glossary'));
+  render(list(pageSource().isSharded ? WORDS : OWN_WORDS), byId('glossary'));
 }
 
 /** The part of the help that describes this build. */
@@ -107,7 +107,7 @@ export class About {
         ['ShardScope', versions.shardscope],
         [
           'OpenRaft',
-          `${versions.openraft}, the published crate, ${isOwnApplication() ? 'in your test' : 'compiled to WebAssembly'}`,
+          `${versions.openraft}, the published crate, ${pageSource().isSharded ? 'compiled to WebAssembly' : 'in your test'}`,
         ],
         [
           'Loaded',

@@ -36,7 +36,7 @@ export function drawGoal(goal, state, exercise, startAgain) {
   return html`<div class="goal" role="group" aria-label="Your goal">
     <ul data-testid="checks">${items.map((text, i) => drawItem(text, verdict?.checks[i]))}</ul>
     <p role="status" data-testid="verdict">${drawScore(goal, state)}</p>
-    <p class="row">${verdict?.deadEnd ? html`<button type="button" @click=${() => exercise.session.undo()}>Undo the last move</button>` : nothing}${offersRule ? html`<button type="button" @click=${() => exercise.showWithRule()}>Repeat my moves with the rule on</button>` : nothing}<button type="button" @click=${startAgain}>Start again</button></p>
+    <p class="row">${verdict?.deadEnd ? html`<button type="button" @click=${() => exercise.session.branches.undo()}>Undo the last move</button>` : nothing}${offersRule ? html`<button type="button" @click=${() => exercise.showWithRule()}>Repeat my moves with the rule on</button>` : nothing}<button type="button" @click=${startAgain}>Start again</button></p>
     ${repeat(
       [goal],
       (it) => it,

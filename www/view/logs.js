@@ -76,7 +76,7 @@ export class Logs {
     const needsLogs = isOpen || !hasKeys();
     if (view && this.isLoading !== needsLogs) {
       this.isLoading = needsLogs;
-      this.session.showLogs(needsLogs);
+      this.session.queue.show(this.session.query('showLogs', needsLogs));
     }
     if (!view || !isOpen) return;
     const seen = [view, logShard, selection];

@@ -2,8 +2,8 @@
 // click. Part of the scene.
 
 import { hue } from '../format.js';
+import { handleKeyOf, nextPhaseOf } from '../model/cut.js';
 import { svg } from '../vendor/lit-html.js';
-import { handleKeyOf, nextPhaseOf } from './cut.js';
 import { fitting } from './measure.js';
 import { partOf } from './scale.js';
 
@@ -29,8 +29,9 @@ const LINE_HEIGHT = 14;
  * @param {State} state
  */
 export function drawNotes(view, geometry, state) {
-  const { playing, isDetailed, commentary, selection } = state;
-  const invites = !(playing || isDetailed || commentary?.lesson) && selection.kind === 'none';
+  const { playing, isDetailed, activity, selection } = state;
+  const invites =
+    activity.tools(state).phases && !(playing || isDetailed) && selection.kind === 'none';
   return [
     ...(geometry.size.hasBar ? cutNotes(view, geometry, state) : []),
     ...(playing ? [] : nextPhaseNotes(view, geometry, state)),
@@ -60,7 +61,8 @@ function cutNotes(view, geometry, state) {
       { look: 'cut-off', d: key > shard.first ? `M${x} ${top}H${end}V${y + h}H${x}z` : '' },
       { look: 'next', d: `M${x} ${top}V${y + h}` },
     ];
-  const words = state.commentary?.lesson ? 'drag to choose a cut' : 'next: split here';
+  const { isBuilding } = state.activity.stage(state);
+  const words = isBuilding ? 'drag to choose a cut' : 'next: split here';
   const side = x < (geometry.left + geometry.width) / 2 + 9 ? 1 : -1;
   const text =
     state.playing || geometry.size.hasWalls || !geometry.size.hasHandle
@@ -70,7 +72,7 @@ function cutNotes(view, geometry, state) {
     {
       look: 'next',
       // In an exercise it starts in the middle of a shard, where its name and its keys may be.
-      d: state.commentary?.lesson ? `M${x} ${y}v4M${x} ${y + h}v-4` : `M${x} ${y}v${h}`,
+      d: isBuilding ? `M${x} ${y}v4M${x} ${y + h}v-4` : `M${x} ${y}v${h}`,
       text,
       at: [x + 17 * side, y + h + 18],
       anchor: side > 0 ? 'start' : 'end',
@@ -132,7 +134,6 @@ function switchNote(view, geometry) {
     geometry.pinsNodes ||
     view.phase.running > 0 ||
     view.incidents.length > 0 ||
-    view.scenario ||
     !geometry.roomy ||
     geometry.size.hasWalls ||
     geometry.siteH > 0 ||

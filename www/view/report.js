@@ -4,7 +4,7 @@
 import { copy } from '../clipboard.js';
 import { save } from '../controls/files.js';
 import { byId } from '../dom.js';
-import { embeddedReport, hasFilm } from '../engine/embedded.js';
+import { embeddedReport } from '../engine/embedded.js';
 import { addToSeed, ReplayWorkers } from '../engine/replays.js';
 import { sentenceOf } from '../format.js';
 import { html, nothing, render } from '../vendor/lit-html.js';
@@ -50,6 +50,9 @@ export class ReportPanel {
     /** The run and the step that the report is about, and when it was written. */
     this.of = '';
     this.writtenMs = 0;
+    /** The last report with findings. It stays on screen while the reader looks at the past of its run. */
+    /** @type {({ history: string, timeNs: number } & Pick<ReportPanel, 'report' | 'findings' | 'hasSearched'>) | null} */
+    this.kept = null;
   }
 
   /** @param {State} state */
@@ -60,16 +63,32 @@ export class ReportPanel {
     if (of === this.of || isEarly) return;
     this.of = of;
     this.writtenMs = performance.now();
-    // The findings belong to an earlier moment, or to another run.
-    this.findings = NO_FINDINGS;
-    this.hasSearched = false;
     this.#cancel();
-    this.#write();
+    this.#renew(view.timeNs);
+  }
+
+  /** @param {number} timeNs */
+  async #renew(timeNs) {
+    const { of, kept } = this;
+    const holds = kept && timeNs <= kept.timeNs && kept.history === (await this.#history());
+    if (of !== this.of) return undefined;
+    [this.findings, this.hasSearched] = holds
+      ? [kept.findings, kept.hasSearched]
+      : [NO_FINDINGS, false];
+    if (!holds) return this.#write();
+    this.report = kept.report;
+    return this.#draw();
+  }
+
+  /** What the findings depend on: the options of the run, and the commands of its branch. */
+  async #history() {
+    const { options, commands } = JSON.parse(await this.session.query('recording'));
+    return JSON.stringify([options, commands]);
   }
 
   async #write() {
     const { of } = this;
-    if (hasFilm()) {
+    if (!this.store.state.source.takesCommands) {
       this.report = embeddedReport();
       return this.#draw();
     }
@@ -97,7 +116,7 @@ export class ReportPanel {
    * @param {(plan: string, seed: string) => Promise<void>} work
    */
   async #replay(work) {
-    await this.session.pause();
+    await this.session.playback.pause();
     const { view, runId } = this.store.state;
     if (!view) return;
     this.of = `${runId} ${view.steps}`;
@@ -106,7 +125,10 @@ export class ReportPanel {
     try {
       await this.workers.during(async () => {
         const { plan } = await this.workers.waitFor(this.session.query('replaySource'));
+        const history = await this.workers.waitFor(this.#history());
         await work(plan, view.seed);
+        const { report, findings, hasSearched } = this;
+        this.kept = { history, timeNs: view.timeNs, report, findings, hasSearched };
       });
     } catch (error) {
       this.store.set({ problem: sentenceOf(error) });
@@ -186,7 +208,7 @@ export class ReportPanel {
     const tests = report.sections
       .map(({ code }) => code)
       .filter((code) => code.startsWith('#[test]'));
-    const canFind = work === '' && !this.hasSearched && !hasFilm();
+    const canFind = work === '' && !this.hasSearched && this.store.state.source.takesCommands;
     const find = html`<button type="button" class="primary" ?hidden=${!canFind} @click=${() => this.#findCauses()}>Find the cause</button>`;
     render(
       html`<h2>${report.title}</h2>

@@ -1,7 +1,7 @@
 // The scales of the diagrams. Keys are to scale, except that sleeping shards are condensed: a thousand of them would
 // leave no room for the one that is awake. Time axes have ticks at round values.
 
-import { isOwnApplication } from '../engine/embedded.js';
+import { pageSource } from '../source.js';
 
 /** @import { View } from '../types.d.ts' */
 
@@ -10,7 +10,7 @@ const ASLEEP_MAX = 0.5;
 
 /** Whether the cluster has ranges of keys. A user's application is a single group. */
 export function hasKeys() {
-  return !isOwnApplication();
+  return pageSource().isSharded;
 }
 
 /**

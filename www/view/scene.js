@@ -4,14 +4,15 @@
 
 import { createSvg, renderSvg } from '../dom.js';
 import { hue } from '../format.js';
+import { handleKeyOf } from '../model/cut.js';
+import { isLarge } from '../model/display.js';
+import { focusOf, headlineOf } from '../model/headline.js';
 import { selectionFor } from '../selection.js';
 import { Blocks } from './blocks.js';
 import { Cards, drawnLinks } from './cards.js';
 import { Chips } from './chips.js';
 import { drawClientBox } from './client-box.js';
-import { handleKeyOf } from './cut.js';
 import { Geometry } from './geometry.js';
-import { focusOf, headlineOf } from './headline.js';
 import { KeySpace } from './keyspace.js';
 import { drawLabels } from './labels.js';
 import { endOfLog, OpenLog } from './log-rows.js';
@@ -141,12 +142,10 @@ export class Scene {
     const { view, sceneDetails, selection, isDetailed } = state;
     const headlineId = headlineOf(state)?.id ?? '';
     this.#zoom(state);
-    if (
-      !view ||
-      this.size.width === 0 ||
-      (state.still && state.playing && headlineId === this.headlineId)
-    )
-      return;
+    // Only a playback that ends by itself gets a last frame, which makes up for those that were left out.
+    const isSkipped =
+      state.still && state.playing && state.willPause && headlineId === this.headlineId;
+    if (!view || this.size.width === 0 || isSkipped) return;
     this.headlineId = headlineId;
     const focus = focusOf(state);
     const log = hiddenOf(state).includes('log') ? null : logOf(focus, state, view);
@@ -265,7 +264,7 @@ export class Scene {
       hasLabels: focus !== null && log !== null,
       clients: hasClient ? 0 : view.clients.length,
       hasClient,
-      hasBar: keyed && !isLesson(state),
+      hasBar: keyed && !showsValues(state),
       hasHandle: handleKeyOf(state) !== null,
       hasGauges: Boolean(details?.busyMs.length),
       hasLinks: drawnLinks(view, sides).length > 0,
@@ -416,10 +415,10 @@ export class Scene {
   /** @param {State} state */
   #zoom(state) {
     const { width, height } = this.stageSize;
-    const [fairWidth, fairHeight] = state.isLecture
+    const [fairWidth, fairHeight] = isLarge(state)
       ? [LECTURE_WIDTH, LECTURE_HEIGHT]
       : [LESSON_WIDTH, LESSON_HEIGHT];
-    const grows = state.isLecture || isLesson(state);
+    const grows = isLarge(state) || showsValues(state);
     this.growth = grows ? Math.max(1, Math.min(width / fairWidth, height / fairHeight)) : 1;
     this.size.width = Math.floor(width / this.growth);
     this.size.height = Math.floor(height / this.growth);
@@ -449,7 +448,7 @@ export class Scene {
  * Whether the scene shows every value and request. It then needs no bar of keys.
  * @param {State} state
  */
-function isLesson(state) {
+function showsValues(state) {
   const { commentary, sceneDetails, isDetailed } = state;
   const isSmall = sceneDetails?.showsValues || focusOf(state)?.paper;
   return Boolean(commentary?.client && isSmall) && !isDetailed;
@@ -459,13 +458,8 @@ function isLesson(state) {
  * The parts of the stage that a lesson has not introduced.
  * @param {State} state
  */
-function hiddenOf({ article, commentary, isDetailed }) {
-  return (
-    ((commentary?.lesson?.isFollowed || commentary?.lesson?.isTurn) &&
-      !isDetailed &&
-      article?.hidden) ||
-    []
-  );
+function hiddenOf(state) {
+  return state.isDetailed ? [] : state.activity.stage(state).hidden;
 }
 
 /**
@@ -473,9 +467,8 @@ function hiddenOf({ article, commentary, isDetailed }) {
  * @param {State} state
  */
 function isBare(state) {
-  const { client, lesson } = state.commentary ?? {};
-  const willAsk = (lesson?.isFollowed || lesson?.isTurn) && state.article?.hasRequests[lesson.run];
-  return Boolean(focusOf(state)?.paper) && client?.requests.length === 0 && !willAsk;
+  const isIdle = state.commentary?.client?.requests.length === 0;
+  return Boolean(focusOf(state)?.paper) && isIdle && !state.activity.stage(state).expectsRequests;
 }
 
 /**

@@ -124,7 +124,7 @@ export class SequenceDiagram {
     // The diagram may still show an earlier period.
     const { period } = this;
     const goBack = () =>
-      this.session.seek(period.toNs < period.nowNs ? period.toNs : completeFromNs);
+      this.session.playback.seek(period.toNs < period.nowNs ? period.toNs : completeFromNs);
     return html`<p class="soft">
         Select a line or a dot to see what caused it, or a name to zoom to it.
         ${folded > 0 ? `${count(folded)} heartbeats, entries and their replies are hidden.` : nothing}

@@ -3,14 +3,14 @@
 
 import { createSvg, Keyed, moveTo, setAttribute, setBox } from '../dom.js';
 import { hue } from '../format.js';
+import { flightsOf } from '../model/flights.js';
 import { Cells } from './cells.js';
-import { flightsOf } from './flights.js';
 import { progressOf } from './messages.js';
 import { cornerOf, gridOf } from './places.js';
 import { cellFinder } from './rows.js';
 
 /** @import { State, View } from '../types.d.ts' */
-/** @import { Flight } from './flights.js' */
+/** @import { Flight } from '../model/flights.js' */
 /** @import { Geometry } from './geometry.js' */
 
 /** The margin of the frame around the keys. */

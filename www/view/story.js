@@ -2,12 +2,10 @@
 // verdict. See headline.js for the text of the captions.
 
 import { buttonById, byId, setAttribute, setReason, setText } from '../dom.js';
-import { isRecorded } from '../engine/embedded.js';
 import { hue, plural } from '../format.js';
+import { momentOf, seenCaptions } from '../model/headline.js';
+import { stepOf } from '../model/lesson.js';
 import { html, nothing, render, repeat } from '../vendor/lit-html.js';
-import { headlineOf, momentOf } from './headline.js';
-import { placeOf, stepOf } from './lesson.js';
-import { continuationOf, nextAction } from './next-action.js';
 import { failureAhead } from './violation.js';
 
 /**
@@ -55,17 +53,17 @@ export class Story {
     const phase = running > 0 ? 'busy' : String(completed);
     setAttribute(document.body, 'data-phase', phase);
     // Neither a scenario nor a run that starts with several shards has phases.
-    const hasPhases = view.scenario === null && Boolean(next || completed || running);
+    const hasPhases = state.activity.tools(state).phases && Boolean(next || completed || running);
     byId('phases').toggleAttribute('hidden', !hasPhases);
     document.body.classList.toggle('no-phases', !hasPhases);
     this.phases.forEach((button, i) => {
       drawPhase(button, i + 1, names[i] ?? '', view);
     });
-    const { label, about, busy } = nextAction(state);
+    const { label, about, type } = state.activity.next(state);
     setText(this.nextLabel, label);
     setText(this.nextAbout, about);
     // `aria-disabled` lets the button keep the focus, so that the next Enter continues.
-    const isBusy = busy || state.isOpening;
+    const isBusy = type === 'none' || state.isOpening;
     setAttribute(this.next, 'aria-disabled', isBusy ? 'true' : null);
     setReason(this.next, '', isBusy ? 'Wait until this is complete' : '');
     this.#drawSafety(view.safety, state);
@@ -79,16 +77,14 @@ export class Story {
   #drawCaption(state, view) {
     const { captions, index, headline } = seenCaptions(state);
     if (!headline) return;
-    const { id, text, details } = headline;
-    const [isFirst, isLast] =
-      placeOf(state) >= 0
-        ? [stepOf(state, -1) < 0, stepOf(state, 1) < 0]
-        : [index <= 0, index === captions.length - 1 && !continuationOf(state)];
+    const [{ id, text, details }, { activity }] = [headline, state];
+    const [isFirst, isLast] = activity.followsText(state)
+      ? [stepOf(state, -1) < 0, stepOf(state, 1) < 0]
+      : [index <= 0, index === captions.length - 1 && !activity.continuation(state)];
     setReason(this.previousCaption, isFirst ? 'This is the first sentence' : '');
     setReason(this.nextCaption, isLast ? 'This is the last sentence' : '');
     // Until its first sentence, a scenario's question is the headline itself.
-    const { isFollowed, isTurn } = state.commentary?.lesson ?? {};
-    const isChanged = isFollowed === false && !isTurn;
+    const isChanged = activity.tools(state).resume;
     setText(
       this.question,
       (view.scenario?.title ?? '') + (isChanged ? ' (with your changes)' : ''),
@@ -190,18 +186,19 @@ export class Story {
    */
   #drawSafety({ holds, properties, checks, violation }, state) {
     const { isDetailed, commentary } = state;
+    const isRecorded = state.source.kind === 'recording';
     const failsLater = failureAhead(state) !== null;
     const property = violation?.id ? `${violation.id} ${violation.name}: ` : '';
     const found = violation ? property + violation.text : '';
     const counts = `${plural(properties, 'property', 'properties')} · ${plural(checks, 'check', 'checks')}`;
     const [verdict, detail] = this.safety.children;
     if (!verdict || !detail) return;
-    const passed = isRecorded() || failsLater ? 'No violation so far' : 'Safety holds';
+    const passed = isRecorded || failsLater ? 'No violation so far' : 'Safety holds';
     // A lesson must not teach that a rule for progress is one for safety.
     const isStalled = commentary?.ruleOff && violation?.isAboutProgress;
     setText(verdict, holds ? passed : isStalled ? 'No progress' : 'Violation');
     const checked = isDetailed || failsLater ? counts : 'no committed data lost';
-    const result = holds ? (isRecorded() ? 'equal entries, durable logs' : checked) : found;
+    const result = holds ? (isRecorded ? 'equal entries, durable logs' : checked) : found;
     setText(
       detail,
       commentary?.ruleOff ? `${holds ? 'so far' : 'expected'}: a rule is off` : result,
@@ -209,17 +206,6 @@ export class Story {
     setAttribute(this.safety, 'class', `safety ${holds ? 'holds' : 'violated'}`);
     setAttribute(this.safety, 'title', holds ? counts : found);
   }
-}
-
-/**
- * The captions that the user has seen, the headline, and its index among them: -1 for the title of a scenario.
- * @param {State} state
- * @returns {{ captions: Caption[], index: number, headline: Caption | undefined }}
- */
-export function seenCaptions(state) {
-  const headline = headlineOf(state);
-  const index = state.seenCaptions.findIndex(({ id }) => id === headline?.id);
-  return { captions: state.seenCaptions, index, headline };
 }
 
 /**

@@ -3,11 +3,10 @@
 
 import { renderSvg } from '../dom.js';
 import { hue, nodeName } from '../format.js';
-import { heldPieces, moveOf } from '../moves.js';
+import { heldPieces, moveOf, thirdReplicaOf } from '../moves.js';
 import { repeat, svg } from '../vendor/lit-html.js';
 import { CROWN } from './chips.js';
 import { fitting } from './measure.js';
-import { thirdReplicaOf } from './next-action.js';
 
 /** @import { Move } from '../moves.js' */
 /** @import { State, View } from '../types.d.ts' */

@@ -90,7 +90,7 @@ export class Timeline {
     let scale = null;
     const seek = (/** @type {PointerEvent} */ { clientX, pointerId }) => {
       if (scale && cursor.hasPointerCapture(pointerId))
-        this.session.seek(scale.timeAt(clientX - this.root.getBoundingClientRect().left));
+        this.session.playback.seek(scale.timeAt(clientX - this.root.getBoundingClientRect().left));
     };
     for (const type of ['mousedown', 'touchstart'])
       cursor.addEventListener(type, (event) => event.preventDefault(), { passive: false });
@@ -106,7 +106,10 @@ export class Timeline {
     cursor.addEventListener('lostpointercapture', () => {
       scale = null;
     });
-    cursor.addEventListener('input', () => scale ?? this.session.seek(Number(cursor.value)));
+    cursor.addEventListener(
+      'input',
+      () => scale ?? this.session.playback.seek(Number(cursor.value)),
+    );
   }
 
   /** @param {State} state */
@@ -229,7 +232,7 @@ export class Timeline {
     const text = (name.startsWith('link_') && links?.text) || own;
     const kind = name === 'phase_completed' ? 'phase' : isFault ? 'fault' : '';
     // Its causes are listed under Events.
-    const explain = () => this.session.explain(seq);
+    const explain = () => this.session.playback.explain(seq);
     return svg`<g class="mark ${kind}" transform="translate(${x(timeNs)} 0)" @click=${explain}>
       <title>${clock(timeNs)} ${text}</title>
       <path d="M0 ${TOP}v${this.height}"></path>

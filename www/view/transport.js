@@ -6,7 +6,9 @@ import { clock, count, describeSpeed } from '../format.js';
 /** @import { State } from '../types.d.ts' */
 
 export class Transport {
-  constructor() {
+  /** @param {{ canUndo: boolean }} history */
+  constructor(history) {
+    this.history = history;
     this.play = buttonById('play');
     this.playLabel = /** @type {HTMLElement} */ (this.play.querySelector('span'));
     this.reset = buttonById('reset');
@@ -32,7 +34,8 @@ export class Transport {
     setReason(this.back, view.steps > 0 ? '' : 'The run starts here', 'Step back (←)');
     setReason(this.forward, '', 'Step forward (→)');
     setReason(this.reset, '', 'Start again with the same seed');
-    setReason(this.undo, '', 'Undo the last command (Ctrl+Z)');
+    const reason = this.history.canUndo ? '' : 'There is nothing to undo';
+    setReason(this.undo, reason, 'Undo your last change (Ctrl+Z)');
     setReason(this.share, '', 'Copy a link to this run, at this moment');
     const atRest = seekingNs > 0 ? 'seeking from' : 'paused at';
     const motion = isServing ? 'slow motion' : playing ? describeSpeed(speed) : atRest;

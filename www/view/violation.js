@@ -2,8 +2,8 @@
 // the alert from the start.
 
 import { byId } from '../dom.js';
-import { isOwnApplication, isRecorded } from '../engine/embedded.js';
 import { clock } from '../format.js';
+import { isLarge } from '../model/display.js';
 import { selectionFor } from '../selection.js';
 import { html, render } from '../vendor/lit-html.js';
 
@@ -15,8 +15,8 @@ import { html, render } from '../vendor/lit-html.js';
  * The failure of an application's test, if it comes after the moment that is shown.
  * @param {State} state
  */
-export function failureAhead({ view, marks }) {
-  if (!view?.safety.holds || !isOwnApplication() || isRecorded()) return null;
+export function failureAhead({ view, marks, source }) {
+  if (!view?.safety.holds || source.isSharded || !source.isSimulated) return null;
   return marks.find(({ name }) => name === 'violation') ?? null;
 }
 
@@ -52,7 +52,7 @@ export class ViolationAlert {
   #announce({ timeNs, problem }) {
     render(
       html`<p><b>The test fails at ${clock(timeNs)}.</b> <span>${problem}.</span></p>
-        <p class="row"><button type="button" @click=${() => this.session.seek(timeNs + 1)}>Go to the failure</button></p>`,
+        <p class="row"><button type="button" @click=${() => this.session.playback.seek(timeNs + 1)}>Go to the failure</button></p>`,
       this.root,
     );
   }
@@ -74,11 +74,11 @@ export class ViolationAlert {
    */
   async #show({ timeNs, node, shard }) {
     const { store, session } = this;
-    if (store.state.view?.timeNs !== timeNs) await session.seek(timeNs);
+    if (store.state.view?.timeNs !== timeNs) await session.playback.seek(timeNs);
     const { view } = store.state;
     if (view && node !== null)
       store.set(selectionFor(view, shard === null ? `node:${node}` : `place:${shard}-${node}`));
-    if (store.state.isLecture) return;
+    if (isLarge(store.state)) return;
     if (byId('panel-events').hidden) this.openEvents();
     // The next frame draws the list.
     await new Promise(requestAnimationFrame);

@@ -3,8 +3,8 @@
 import { byId } from '../dom.js';
 import { LONG_WAIT_NS } from '../engine/pacing.js';
 import { span } from '../format.js';
+import { stretchOf } from '../model/lesson.js';
 import { html, nothing, render } from '../vendor/lit-html.js';
-import { stretchOf } from './lesson.js';
 
 /** @import { State } from '../types.d.ts' */
 

@@ -191,6 +191,11 @@ macro_rules! declare_calls {
                 self.session_mut().submit(command)?;
             }
 
+            /// Makes the last command a part of the click that gave the one before it.
+            fn joinLastCommand(&mut self) -> () {
+                self.session_mut().join_last_command();
+            }
+
             /// Runs a script, starting at the current moment.
             fn runScript(&mut self, text: String) -> () {
                 if self.simulation().options().of_lesson(&text).is_some() {

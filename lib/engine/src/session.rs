@@ -115,9 +115,9 @@ fn is_manual(given: &RecordedCommand) -> bool {
     !given.by_script && !given.timed.command.is_narration()
 }
 
-/// Whether two commands belong to one change of a partition, which first heals links. Undo takes them back together.
-fn moves_wall(first: &RecordedCommand, next: &RecordedCommand) -> bool {
-    is_manual(first) && next.timed.continues(&first.timed)
+/// Whether two commands came from one click. A plain recording does not say so, but its changes of walls are recognized.
+fn is_one_click(first: &RecordedCommand, next: &RecordedCommand) -> bool {
+    is_manual(first) && (next.is_joined || next.timed.continues(&first.timed))
 }
 
 impl<C: SimulatedCluster> Session<C> {
@@ -257,6 +257,12 @@ impl<C: SimulatedCluster> Session<C> {
         Ok(())
     }
 
+    /// Makes the last command a part of the click that gave the one before it, so that one undo takes both back.
+    pub fn join_last_command(&mut self) {
+        let count = self.run.simulation().log().moment().commands;
+        self.tree.join(count.saturating_sub(1));
+    }
+
     /// The moment before the last manual command or script; `None` if there is none. The script that began the run does
     /// not count. To undo the command, seek there and call
     /// [`branch_without_later_commands`](Self::branch_without_later_commands).
@@ -273,7 +279,7 @@ impl<C: SimulatedCluster> Session<C> {
         let last = given.iter().take(now.commands).rposition(is_manual);
         let command = last.map(|last| {
             let commands =
-                (1..=last).rfind(|at| !moves_wall(&given[at - 1], &given[*at])).unwrap_or(0);
+                (1..=last).rfind(|at| !is_one_click(&given[at - 1], &given[*at])).unwrap_or(0);
             let (fired, time_ns) = (given[commands].timed.fired, given[commands].timed.time_ns);
             Moment { fired, time_ns, commands, ..Moment::default() }
         });

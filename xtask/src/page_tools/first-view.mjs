@@ -13,9 +13,9 @@ await host.load({
   bindings: `data:text/javascript;base64,${read('shardscope_web.js').toString('base64')}`,
   module: await WebAssembly.compile(read('shardscope_web_bg.wasm')),
 });
-const [units, commands] = [await host.answer('course', []), await host.answer('commands', [])];
+const [units, allCommands] = [await host.answer('course', []), await host.answer('commands', [])];
 // The page needs neither the list of events nor the run's text before the engine has taken over.
 const { saved: _, ...report } = await host.start(SEED, null, null, { at: null });
-const first = { units, commands, report: { ...report, events: [] } };
+const first = { units, allCommands, report: { ...report, events: [] } };
 // The worker's message port would keep node running.
 process.stdout.write(JSON.stringify(first), () => process.exit());

@@ -212,8 +212,8 @@ impl<C: SimulatedCluster> Run<C> {
         let by_script = |index: usize| self.by_script.contains(&index);
         commands
             .map(|(index, timed)| RecordedCommand {
-                timed: timed.clone(),
                 by_script: by_script(index),
+                ..RecordedCommand::manual(timed.clone())
             })
             .collect()
     }

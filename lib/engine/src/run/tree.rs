@@ -31,13 +31,16 @@ pub struct RecordedCommand {
     pub timed: TimedCommand,
     /// Whether a script gave it. The script gives it again when the branch is repeated.
     pub by_script: bool,
+    /// Whether it belongs to the same click as the command before it. Undo takes them back together.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_joined: bool,
 }
 
 impl RecordedCommand {
     /// A command that was not given by a script.
     #[must_use]
     pub fn manual(timed: TimedCommand) -> Self {
-        Self { timed, by_script: false }
+        Self { timed, by_script: false, is_joined: false }
     }
 }
 
@@ -157,6 +160,13 @@ impl BranchTree {
             if let Some(given) = branch.given.get_mut(*index) {
                 given.by_script = true;
             }
+        }
+    }
+
+    /// Marks a command of the current branch as a part of the click before it. Does nothing if there is no such command.
+    pub(crate) fn join(&mut self, index: usize) {
+        if let Some(given) = self.current_mut().given.get_mut(index) {
+            given.is_joined = true;
         }
     }
 
@@ -307,6 +317,10 @@ impl BranchTree {
         let from = run.simulation().log().moment();
         let id = self.next_id;
         self.next_id += 1;
+        let mut given = run.commands_since(0);
+        for (own, shared) in given.iter_mut().zip(&self.current().given) {
+            own.is_joined = shared.is_joined;
+        }
         let branch = Branch {
             id,
             parent: Some(self.branch_at(&from)),
@@ -315,7 +329,7 @@ impl BranchTree {
             head: from,
             outcome: RunOutcome::default(),
             result: OutcomeView::default(),
-            given: run.commands_since(0),
+            given,
             scripts: run.scripts().to_vec(),
             checkpoints: Vec::new(),
             end: Checkpoint::default(),

@@ -9,7 +9,7 @@ use super::Session;
 use crate::cluster::{Recording, RunOptions, SimulatedCluster, read_json};
 use crate::error::Error;
 use crate::moment::Moment;
-use crate::run::{BranchTree, Run, StartedScript};
+use crate::run::{Branch, BranchTree, Run, StartedScript};
 
 /// Where a reader is in a run. Links and files store it, so a new field needs a default.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -34,7 +34,7 @@ pub struct ReaderState {
     pub answers: Option<String>,
     /// Earlier links and files have only the index of the answer to their run's question.
     pub guess: Option<u64>,
-    /// The current section of a lesson, if it has no stop.
+    /// The current section of a lesson if it has no stop, or the section at which the reader has left the lesson.
     pub section: Option<u64>,
     /// The key at which the reader has left the handle of the cut.
     pub cut_key: Option<u64>,
@@ -65,6 +65,9 @@ struct SessionField {
     scripts: Vec<StartedScript>,
     /// The indices of the commands that these scripts gave.
     by_script: Vec<usize>,
+    /// The indices of the commands that belong to the same click as the one before them.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    joined: Vec<usize>,
     /// All branches. A shared run leaves them out, because they hold the attempts that its author has abandoned.
     #[serde(skip_serializing_if = "Option::is_none")]
     branches: Option<BranchTree>,
@@ -103,11 +106,11 @@ impl<C: SimulatedCluster> Session<C> {
     #[must_use]
     pub fn to_text(&mut self) -> String {
         self.tree.record_timeline(&self.run);
-        let branch = self.tree.current();
-        let by_script = branch.given.iter().enumerate().filter(|(_, given)| given.by_script);
+        let Branch { given, scripts, .. } = self.tree.current();
         let field = SessionField {
-            scripts: branch.scripts.clone(),
-            by_script: by_script.map(|(index, _)| index).collect(),
+            scripts: scripts.clone(),
+            by_script: (0..given.len()).filter(|at| given[*at].by_script).collect(),
+            joined: (0..given.len()).filter(|at| given[*at].is_joined).collect(),
             branches: Some(self.tree.without_keyframes()),
             bookmark: None,
         };
@@ -148,6 +151,9 @@ impl<C: SimulatedCluster> Session<C> {
                     Some(tree) => session.tree = tree,
                     None if scripts_fit => {
                         session.tree.set_scripts(field.scripts, &field.by_script);
+                        for index in field.joined {
+                            session.tree.join(index);
+                        }
                     }
                     None => {}
                 }

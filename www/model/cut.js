@@ -1,7 +1,5 @@
 // The next phase, and where it will cut the keys.
 
-import { isBuilding } from './lesson.js';
-
 /** @import { State } from '../types.d.ts' */
 
 /**
@@ -29,7 +27,8 @@ export function handleKeyOf(state) {
   const selected = view?.shards.find(({ id }) => selection.kind === 'shard' && id === selection.id);
   if (selected) return selection.key ?? selected.first;
   const [first] = view?.shards ?? [];
-  if (isBuilding(state) && first) return cutKey ?? Math.ceil((first.first + first.last) / 2);
+  if (state.activity.stage(state).isBuilding && first)
+    return cutKey ?? Math.ceil((first.first + first.last) / 2);
   const planned =
     commentary && view?.phase.running === 0 ? (nextPhaseOf(state)?.key ?? null) : null;
   return planned === null ? null : (cutKey ?? planned);

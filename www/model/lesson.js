@@ -1,6 +1,11 @@
 // Where the reader is in a lesson. Places are indexes of the article's sections, and follow from the time of the run.
 
+import { showsText } from './display.js';
+
 /** @import { State } from '../types.d.ts' */
+
+/** The answer to a question that the reader has passed without one. */
+export const SKIPPED = -1;
 
 /**
  * The current section: the stop that the run is at or on its way to, or a heading after that stop which the reader has
@@ -32,20 +37,12 @@ export function stepOf(state, by) {
 }
 
 /**
- * Whether the page has room for the article. Otherwise it shows the heading of each stop.
+ * The section with the goal that the reader is working on; -1 while the text still leads there, or without a goal.
  * @param {State} state
  */
-export function showsText({ article, isLecture, isDetailed, tab }) {
-  const isFull = isDetailed || tab !== '' || innerHeight < 480;
-  return article !== null && !isLecture && (innerWidth >= 1000 || !isFull);
-}
-
-/**
- * Whether the reader builds a layout for a load, in an exercise.
- * @param {State} state
- */
-export function isBuilding({ commentary }) {
-  return Boolean(commentary?.lesson?.isTurn && !commentary.hasClassroomTools);
+export function openGoalOf({ article, commentary }) {
+  const { run, isTurn } = commentary?.lesson ?? {};
+  return isTurn ? goalOf(article, run) : -1;
 }
 
 /**
@@ -57,13 +54,21 @@ export function foldOf({ article, answers }) {
 }
 
 /**
- * Whether a question comes before the next step.
+ * The section whose question comes before the next step; -1 if there is none. A skipped question is asked again when
+ * the reader comes back to it. So is an answered one, if no text shows its answer.
  * @param {State} state
  */
-export function isAsking(state) {
-  const [fold, next] = [foldOf(state), stepOf(state, 1)];
-  return placeOf(state) >= 0 && fold >= 0 && (next < 0 || fold < next);
+export function questionOf(state) {
+  const [place, next] = [placeOf(state), stepOf(state, 1)];
+  const here = (state.article?.sections ?? []).flatMap(({ question }, i) =>
+    question && place >= 0 && i >= place && (next < 0 || i < next) ? i : [],
+  );
+  const open = here.find((i) => (state.answers[i] ?? SKIPPED) === SKIPPED);
+  return open ?? (next < 0 || showsText(state) ? -1 : (here[0] ?? -1));
 }
+
+/** @param {State} state */
+export const isAsking = (state) => questionOf(state) >= 0;
 
 /**
  * The last section with a question that this run has reached; -1 if there is none.
@@ -122,3 +127,12 @@ export const goalOf = (article, run) =>
  */
 export const isOfCourse = ({ article, units }) =>
   units.some(({ name }) => name === article?.runs[0]);
+
+/**
+ * The unit of the course that is on screen, or with `by` a later one.
+ * @param {State} state
+ */
+export function unitOf(state, by = 0) {
+  const index = state.units.findIndex(({ name }) => name === state.activity.nameOf(state));
+  return index < 0 ? undefined : state.units[index + by];
+}

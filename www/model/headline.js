@@ -1,7 +1,5 @@
 // The captions of the run. The engine chooses the headline, and puts it last.
 
-import { isBuilding } from './lesson.js';
-
 /** @import { Caption, Scenario, State, Topic } from '../types.d.ts' */
 
 /** The caption that the page opens with, and the last one of the four phases. */
@@ -96,7 +94,9 @@ export function identityOf(caption) {
  * @param {State} state
  */
 export function focusOf(state) {
-  return state.isDetailed || isBuilding(state) ? null : (headlineOf(state)?.focus ?? null);
+  return state.isDetailed || state.activity.stage(state).isBuilding
+    ? null
+    : (headlineOf(state)?.focus ?? null);
 }
 
 /**
@@ -108,6 +108,33 @@ export function momentOf({ id, shownNs, holdsNs }, captions) {
   const next = captions[captions.findIndex((other) => other.id === id) + 1];
   const latestNs = (next?.shownNs ?? Number.POSITIVE_INFINITY) - 1;
   return Math.max((shownNs ?? 0) + 1, Math.min(holdsNs ?? 0, latestNs));
+}
+
+/**
+ * The captions that the user has seen, the headline, and its index among them: -1 for the title of a scenario.
+ * @param {State} state
+ * @returns {{ captions: Caption[], index: number, headline: Caption | undefined }}
+ */
+export function seenCaptions(state) {
+  const headline = headlineOf(state);
+  const index = state.seenCaptions.findIndex(({ id }) => id === headline?.id);
+  return { captions: state.seenCaptions, index, headline };
+}
+
+/**
+ * The caption that the user has seen before or after the headline.
+ * @param {State} state
+ * @param {1 | -1} by
+ */
+export function sentenceBeside(state, by) {
+  const { captions, index } = seenCaptions(state);
+  // A caption about the state can be the headline again after later ones. Those then lie behind it.
+  const later = captions.slice(index + 1);
+  const isAhead = (/** @type {Caption} */ it) =>
+    momentOf(it, captions) >= (state.view?.timeNs ?? 0);
+  return by < 0
+    ? (later.findLast((it) => !isAhead(it)) ?? captions[index - 1])
+    : later.find(isAhead);
 }
 
 /**
