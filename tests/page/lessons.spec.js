@@ -3,6 +3,7 @@
 import { readFile } from 'node:fs/promises';
 import { expectAccessible } from './axe.js';
 import {
+  answersOf,
   button,
   expect,
   finishLesson,
@@ -29,7 +30,13 @@ for (const query of ['', '&lecture', '&embed']) {
     await expect(mainButton(page, 'Switch it off')).toBeVisible();
     await expect(lastRequest(page)).toHaveText(/read key 3\s+20\s/);
     await page.getByRole('switch', { name: 'Check the range at apply' }).press('Enter');
-    await expect(lastRequest(page)).toHaveText(/read key 3\s+10, not 20/);
+    // The run without the rule has a question of its own, whose answer that moment would give away.
+    await expect(answersOf(page).first()).toBeVisible();
+    await finishLesson(page);
+    for (const read of [/read key 3\s+20\s/, /read key 3\s+10, not 20/]) {
+      await page.getByTestId('rule').press('Enter');
+      await expect(lastRequest(page)).toHaveText(read);
+    }
     await expect(lastRequest(page)).toBeInViewport({ ratio: 1 });
     await expect(page.getByTestId('rule')).toBeFocused();
     await expect(page.locator('.stage').getByText('wrong shard')).toHaveCount(3);
