@@ -110,22 +110,23 @@ test('64 shards scroll on a phone', async ({ page }) => {
 });
 
 test('nothing shifts while the page loads', async ({ page }) => {
-  await page.addInitScript(() => {
-    Reflect.set(globalThis, 'shifts', 0);
-    new PerformanceObserver((list) => {
-      for (const entry of list.getEntries()) {
-        Reflect.set(
-          globalThis,
-          'shifts',
-          Reflect.get(globalThis, 'shifts') + Reflect.get(entry, 'value'),
-        );
-      }
-    }).observe({ type: 'layout-shift', buffered: true });
-  });
   for (const width of [1440, 375]) {
     await page.setViewportSize({ width, height: 900 });
     await open(page);
-    expect(await page.evaluate(() => Reflect.get(globalThis, 'shifts'))).toBeLessThan(0.01);
+    const shifts = await page.evaluate(async () => {
+      // A shift is reported after the frame that has drawn it.
+      for (let i = 0; i < 3; i += 1) await new Promise(requestAnimationFrame);
+      const observer = new PerformanceObserver(() => {});
+      observer.observe({ type: 'layout-shift', buffered: true });
+      return observer.takeRecords().map((/** @type {any} */ { value, sources }) => ({
+        value,
+        moved: sources.map((/** @type {any} */ { node, previousRect: from, currentRect: to }) =>
+          [node?.nodeName, node?.id, from.x, from.y, '→', to.x, to.y].join(' '),
+        ),
+      }));
+    });
+    const sum = shifts.reduce((sum, { value }) => sum + value, 0);
+    expect(sum, `at ${width} px: ${JSON.stringify(shifts)}`).toBeLessThan(0.002);
   }
 });
 
