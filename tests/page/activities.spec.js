@@ -133,7 +133,8 @@ test('in the classroom, Page Down retraces Page Up', NIGHTLY, async ({ page }) =
     await expect(headline).not.toHaveText(before ?? '');
     await button(page, 'Play').waitFor();
   }
-  const [endNs, seen] = [await timeOf(page), []];
+  const endNs = await timeOf(page);
+  const seen = [];
   for (let i = 0; i < 4; i += 1) {
     seen.unshift(await headline.getAttribute('data-caption'));
     await press(page, 'PageUp');
@@ -276,4 +277,47 @@ test('a lesson is saved as Markdown', NIGHTLY, async ({ page }) => {
   const file = page.waitForEvent('download');
   await page.locator('#script-file').click();
   expect((await file).suggestedFilename()).toBe('mine.md');
+});
+
+test(
+  'on a phone, Next shows the text of the first stop before it goes on',
+  NIGHTLY,
+  async ({ page }) => {
+    await page.setViewportSize({ width: 375, height: 667 });
+    await open(page, '?speed=10#scenario=why-old-term');
+    const heading = page.locator('#article [data-stop=minority] h3');
+    await expect(heading).not.toBeInViewport();
+    await press(page, 'PageDown');
+    await expect(heading).toBeInViewport({ ratio: 1, timeout: 10_000 });
+    await isAt(page, 'minority');
+    await reachQuestion(page);
+    const entry = page.locator('.stage [data-testid=entry][data-node=n2][data-index="3"]');
+    await expect(entry).toBeVisible({ timeout: 10_000 });
+  },
+);
+
+test('the focus stays in the page when its button is disabled', NIGHTLY, async ({ page }) => {
+  await open(page);
+  await page.locator('[data-pick="node:2"]').press('Enter');
+  for (const name of ['Isolate', 'Previous sentence']) {
+    const control = button(page, name);
+    await expect(async () => {
+      if (await control.isEnabled()) await control.press('Enter');
+      await settle(page);
+      expect(await control.isEnabled()).toBe(false);
+    }).toPass();
+    await expect(page.locator('button:focus:enabled')).toHaveCount(1, { timeout: 10_000 });
+  }
+});
+
+test('the Script tab scrolls to the line of a mistake', NIGHTLY, async ({ page }) => {
+  await open(page);
+  await openTab(page, 'Script');
+  const editor = page.locator('#script-text');
+  await editor.fill(`${'wait 1 ms\n'.repeat(80)}crush n1\n${'wait 1 ms\n'.repeat(80)}`);
+  await editor.evaluate((it) => it.scrollTo(0, 0));
+  await button(page, 'Run it now').click();
+  const middle = () =>
+    editor.evaluate((it) => (it.scrollTop + it.clientHeight / 2) / it.scrollHeight);
+  await expect.poll(middle, { timeout: 10_000 }).toBeCloseTo(0.5, 1);
 });

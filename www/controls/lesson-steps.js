@@ -17,6 +17,9 @@ import {
 /** @import { Store } from '../state.js' */
 /** @import { State } from '../types.d.ts' */
 
+/** The space around the text of a section, in pixels. It may be out of view. */
+const PADDING = 10;
+
 export class LessonSteps {
   /**
    * @param {Store} store
@@ -27,6 +30,9 @@ export class LessonSteps {
     this.homework = homework;
     this.store = store;
     this.session = session;
+    /** The lesson whose first stop the reader has been shown. */
+    /** @type {State['article']} */
+    this.revealed = null;
     // The page's own shortcuts come later, and skip a key that was handled.
     addEventListener('keydown', (event) => this.#press(event), { capture: true });
   }
@@ -58,8 +64,23 @@ export class LessonSteps {
     if (state.activity.handsIn && !this.homework.hasBegun) return this.#focus('student');
     // A click that hurries the run on must not skip a question that has only just appeared.
     if (by > 0 && state.playing && isAsking(state)) return this.show(placeOf(state), false);
+    if (by > 0 && this.#revealsFirstStop()) return undefined;
     const step = stepOf(state, by);
     return step < 0 ? undefined : this.show(step, by > 0);
+  }
+
+  /** A lesson opens at its title. If that leaves no room for the text of its first stop, scrolls there, once. */
+  #revealsFirstStop() {
+    const { article } = this.store.state;
+    const [text, first] = [byId('article'), byId('article').querySelector('.stop')];
+    if (!(first instanceof HTMLElement) || !first.ariaCurrent || this.revealed === article)
+      return false;
+    this.revealed = article;
+    const isCutOff =
+      first.offsetTop + first.offsetHeight > text.scrollTop + text.clientHeight + PADDING;
+    if (!isCutOff || first.offsetTop <= text.scrollTop + PADDING) return false;
+    text.scrollTo({ top: first.offsetTop - 4 });
+    return true;
   }
 
   /** Goes to the first stop of the next run. */

@@ -51,7 +51,8 @@ export function heightsOf(size, columns) {
   ];
   const fits = (/** @type {Plan} */ it) =>
     totalOf(partsOf(size, columns, it))[it.isTight ? 0 : 1] <= size.height;
-  const chosen = plans.find(fits) ?? plan(2, 2, true, false, true);
+  // A sentence about the paper's rules names up to three entries. The scene shrinks instead of dropping one.
+  const chosen = plans.find(fits) ?? plan(size.isPaper ? 3 : 2, 2, true, false, true);
   const parts = partsOf(size, columns, chosen);
   const [least, fair, most] = totalOf(parts);
   const sized = (/** @type {Range} */ [a, b, c]) =>

@@ -13,7 +13,7 @@ export function fillHelpText() {
         <dt><kbd>Space</kbd></dt><dd>play or pause</dd>
         <dt><kbd>→</kbd> <kbd>←</kbd></dt><dd>one step forward or back</dd>
         <dt><kbd>1</kbd> to <kbd>4</kbd></dt><dd>run the phases up to that one; in a lesson, choose that answer</dd>
-        <dt><kbd>Ctrl</kbd> <kbd>Z</kbd></dt><dd>undo the last command; the run with it stays as a branch</dd>
+        <dt><kbd>Ctrl</kbd> <kbd>Z</kbd></dt><dd>undo your last change; the run with it stays as a branch</dd>
         <dt><kbd>Page Down</kbd></dt><dd>the main button, which leads through the whole course</dd>
         <dt><kbd>↓</kbd> <kbd>↑</kbd></dt><dd>the next or the previous sentence of the story; also <kbd>N</kbd> and <kbd>P</kbd></dd>
         <dt><kbd>C</kbd></dt><dd>explain the sentence, with the code that ran</dd>
