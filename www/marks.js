@@ -2,31 +2,35 @@
 
 /** @import { Mark, MarkedEvent, Violation } from './types.d.ts' */
 
-/** How the timeline marks events, by their names. If two marks overlap, the one with the higher rank is shown. */
-/** @type {[names: string[], glyph: string, rank: number, isFault?: boolean][]} */
-const LOOKS = [
-  [['violation'], '!', 5, true],
-  [['phase_completed'], '', 4],
-  [['node_crashed'], '✕', 3, true],
-  [['split_applied'], '✂', 2],
-  [['merge_applied'], '⋈', 2],
-  [['merge_cancelled'], '↺', 2],
-  [['link_cut', 'link_held', 'link_slowed', 'link_spoiled'], '⌁', 2, true],
-  [['node_paused', 'disk_held', 'disk_filled', 'apply_held'], '⌁', 2, true],
-  [['link_healed', 'links_healed', 'link_released', 'node_started', 'node_resumed'], '↑', 1],
-  [['node_reconnected', 'disk_released', 'disk_freed', 'apply_released'], '↑', 1],
-];
+/** The glyph and the rank of an event, by its name. If two marks overlap, the one with the higher rank is shown. */
+/** @type {Record<string, [glyph: string, rank: number]>} */
+const LOOKS = {
+  violation: ['!', 6],
+  split_applied: ['✂', 2],
+  merge_applied: ['⋈', 2],
+  merge_cancelled: ['↺', 2],
+};
+
+/**
+ * @param {MarkedEvent} event
+ * @returns {[glyph: string, rank: number]}
+ */
+function lookOf({ name, node, milestone }) {
+  if (milestone?.kind === 'phaseCompleted') return [String(milestone.phase), 5];
+  if (milestone?.kind === 'repair') return ['↑', 1];
+  if (milestone?.kind !== 'fault') return LOOKS[name] ?? ['', 0];
+  const who = node === null ? 'placement' : `n${node}`;
+  if (milestone.effects.includes('losesData')) return [`✕ ${who} disk`, 4];
+  return milestone.effects.includes('endsProcess') ? [`✕ ${who}`, 3] : ['⌁', 2];
+}
 
 /**
  * @param {MarkedEvent & { problem?: string }} event
  * @returns {Mark}
  */
 export function toMark(event) {
-  const { name, node, milestone } = event;
-  const [, sign = '', rank = 0, isFault = false] =
-    LOOKS.find(([names]) => names.includes(name)) ?? [];
-  const who = name === 'node_crashed' ? ` n${node}` : '';
-  const glyph = milestone?.kind === 'phaseCompleted' ? String(milestone.phase) : sign + who;
+  const [glyph, rank] = lookOf(event);
+  const isFault = event.name === 'violation' || event.milestone?.kind === 'fault';
   return { problem: '', ...event, glyph, rank, isFault };
 }
 

@@ -34,11 +34,12 @@ export function buildWall(order, node) {
  * @param {View} view
  * @returns {Command[]}
  */
-export function removeWall(sides, index, { nodes, links }) {
+export function removeWall(sides, index, { faults, links }) {
   const [left = [], right = []] = sides.slice(index);
   const crosses = (/** @type {View['links'][number]} */ { from, to }) =>
     !sides.some((side) => side.includes(from) && side.includes(to));
-  if (links.every(crosses) && nodes.every((it) => !it.noClients && !it.noPlacement)) {
+  const isCutOff = faults.some(({ remedy }) => remedy?.[1].type === 'reconnect');
+  if (links.every(crosses) && !isCutOff) {
     const rest = sides.toSpliced(index, 2, [...left, ...right]);
     return [{ type: 'heal' }, ...(rest.length > 1 ? [separate(rest)] : [])];
   }

@@ -89,6 +89,8 @@ mod tests;
 mod topic;
 mod version;
 
+#[doc(hidden)]
+pub use shardscope_engine::fault;
 pub use shardscope_engine::view;
 use shardscope_engine::{command, error, moment, replay, report, run, script, session};
 

@@ -286,3 +286,71 @@ test('a fault right after a drag of the timeline is shown to its end, too', asyn
   });
   await expect(page.locator('#headline')).toHaveText(/took over\.$/);
 });
+
+/**
+ * Presses a button in the toolbar of a node.
+ * @param {Page} page
+ * @param {number} node
+ * @param {string} name
+ */
+async function injectAt(page, node, name) {
+  await select(page, `node:${node}`);
+  await expect(button(page, 'Isolate')).toBeVisible();
+  if (await button(page, 'More…').isVisible()) await button(page, 'More…').click();
+  await inject(page, name);
+}
+
+test('every kind of fault has a mark on the timeline', async ({ page }) => {
+  const faults = [
+    ['cut_off n2 from=clients', 'n2 cut off from'],
+    ['crash_placement', 'placement crashed'],
+    ['slow_disk n2 flush_latency_ns=20ms', 'n2 takes 20 ms to flush'],
+    ['set_clock n2 offset_ns=300ms', "n2's clock set"],
+    ['lose_disk n4', "n4's disk lost"],
+    ['restore_disk n3', "n3's disk was replaced"],
+  ];
+  const script = faults.map(([line]) => `wait 1 s\n${line}\n`).join('');
+  await open(page);
+  await runPhases(page, 1);
+  await openTab(page, 'Script');
+  await page.getByRole('textbox', { name: 'Script' }).fill(`back_up\n${script}wait 1 s`);
+  await button(page, 'Run it now').click();
+  await expect(columnOf(page, 3)).toHaveText('n3 down');
+  const marks = page.locator('#timeline .mark.fault');
+  for (const [, says = ''] of faults) await expect(marks.filter({ hasText: says })).toHaveCount(1);
+});
+
+test('a crash right after a phase has its mark beside the number of the phase', async ({
+  page,
+}) => {
+  await open(page);
+  await runPhases(page, 2);
+  await injectAt(page, 3, 'Crash');
+  const crash = page.locator('#timeline .mark.fault text');
+  await expect(crash).toHaveText('✕ n3');
+  const phase = page.locator('#timeline .mark.phase text').last();
+  await expect(phase).toHaveText('2');
+  const [a, b] = [await crash.boundingBox(), await phase.boundingBox()];
+  expect(a && b && (a.x >= b.x + b.width || b.x >= a.x + a.width)).toBe(true);
+});
+
+for (const [width, height] of /** @type {const} */ ([
+  [1440, 900],
+  [375, 667],
+]))
+  test(`a held or slow disk is drawn on its node at ${width} × ${height}`, async ({ page }) => {
+    await page.setViewportSize({ width, height });
+    await open(page);
+    await runPhases(page, 1);
+    for (const [node, name, badge] of /** @type {const} */ ([
+      [2, 'Hold disk', 'disk stuck'],
+      [3, 'Slow disk', 'disk slow'],
+      // The disk stays held, and will keep the node from storing anything after its restart.
+      [2, 'Crash', 'disk stuck'],
+    ])) {
+      await injectAt(page, node, name);
+      if (name === 'Crash') await expect(columnOf(page, node)).toHaveText('n2 down');
+      await expect(page.locator('#scene .card text', { hasText: badge })).toBeVisible();
+      await page.keyboard.press('Escape');
+    }
+  });

@@ -1,12 +1,13 @@
 // The actions for each kind of selection; tools.js shows them as buttons. Only the most common reasons to disable an
 // action are checked here: the engine refuses any impossible command.
 
+import { FAULTS } from '../engine/faults.js';
 import { layoutOf } from '../moves.js';
 import { shardOf } from '../selection.js';
 import { buildWall, crossWall, sidesOf } from '../sides.js';
 import { pageSource } from '../source.js';
 
-/** @import { Command, Link, Node, Replica, SceneDetails, Selection, Shard, View } from '../types.d.ts' */
+/** @import { Command, Effect, Link, Node, Replica, SceneDetails, Selection, Shard, View } from '../types.d.ts' */
 
 /** The ids of the selection; 0 for those that do not apply. A link goes from `node` to the node `id`. */
 /** @typedef {{ id: number, node: number, shard: number, key: number }} Target */
@@ -22,23 +23,51 @@ import { pageSource } from '../source.js';
  * ]} Button
  */
 /** A button, or a toggle: a pair of buttons of which the second undoes the first. */
-/** @typedef {Button | { isOn: (facts: Facts) => boolean | undefined, begin: Button, end: Button }} Action */
+/** @typedef {Button | { isOn: (facts: Facts, target: Target) => boolean | undefined, begin: Button, end: Button }} Action */
 
 /** How much later a delayed message arrives: a few hops. */
 const DELAY_NS = 20e6;
-/** How long a flush takes on a slow disk, and on a normal one. */
-const [SLOW_FLUSH_NS, FLUSH_NS] = [20e6, 200e3];
-/** How far a clock is set ahead: a sizeable fraction of an election timeout. */
-const CLOCK_AHEAD_NS = 300e6;
 /** Matches all messages on a link, whatever their shard or kind. */
 const ALL = { shard: null, kind: null };
 
 /**
- * @param {(facts: Facts) => boolean | undefined} isOn
+ * @param {(facts: Facts, target: Target) => boolean | undefined} isOn
  * @param {Button} begin
  * @param {Button} end
  */
 const toggle = (isOn, begin, end) => ({ isOn, begin, end });
+
+/**
+ * The buttons of the faults that a node, a replica or placement can have.
+ * @param {(typeof FAULTS)[number]['of']} place
+ * @returns {Action[]}
+ */
+function faultActions(place) {
+  // A user's application has no placement.
+  const exists = (/** @type {Effect[]} */ effects) =>
+    pageSource().isSharded || !effects.includes('blocksPlacement');
+  const faults = FAULTS.filter(({ of, effects }) => of === place && exists(effects));
+  return faults.map(({ name, effects, inject, repair }) => {
+    /** @type {(button: typeof inject) => Button} */
+    const aimed = ({ label, title, command }) => [
+      label,
+      title,
+      ({ node, shard }) => ({
+        ...command,
+        ...('node' in command && { node }),
+        ...('shard' in command && { shard }),
+      }),
+      ({ node }) =>
+        node?.status === 'down' && !effects.includes('survivesCrash') && `${node.name} is down`,
+    ];
+    /** @type {(facts: Facts, target: Target) => boolean} */
+    const isOn = ({ view }, { node, shard }) =>
+      view.faults.some(
+        (it) => it.name === name && (it.node ?? node) === node && (it.shard ?? shard) === shard,
+      );
+    return repair ? toggle(isOn, aimed(inject), aimed(repair)) : aimed(inject);
+  });
+}
 
 /**
  * Places the selected shard on the selected node, or removes it from there.
@@ -82,15 +111,7 @@ const isNotHeld = (facts, target) => {
 const ACTIONS = {
   none: [],
   node: [
-    toggle(
-      ({ node }) => node?.status === 'down',
-      [
-        'Crash',
-        'Stop the node at once. Writes that its disk has not flushed are lost (K)',
-        ({ node }) => ({ type: 'crash', node }),
-      ],
-      ['Restart', 'Start it again from its disk (K)', ({ node }) => ({ type: 'restart', node })],
-    ),
+    ...faultActions('node').slice(0, 1),
     [
       'Isolate',
       'Cut every link to and from the node',
@@ -121,16 +142,7 @@ const ACTIONS = {
       () => ({ type: 'heal' }),
       ({ view }) => view.links.length === 0 && 'No link has a fault',
     ],
-    toggle(
-      ({ node }) => node?.status === 'paused',
-      [
-        'Freeze',
-        'Stop the node, but keep its memory',
-        ({ node }) => ({ type: 'pause', node }),
-        ({ node }) => node?.status === 'down' && `${node.name} is down`,
-      ],
-      ['Resume', 'Resume it where it stopped', ({ node }) => ({ type: 'resume', node })],
-    ),
+    ...faultActions('node').slice(1),
     toggle(
       ({ isDraining }) => isDraining,
       [
@@ -142,86 +154,6 @@ const ACTIONS = {
         'Undrain',
         'Let it get leaderships and replicas again',
         ({ node }) => ({ type: 'undrain', node }),
-      ],
-    ),
-    toggle(
-      ({ node }) => node?.diskHeld,
-      [
-        'Hold disk',
-        'Stop flushing: a crash then loses all later writes',
-        ({ node }) => ({ type: 'hold_disk', node }),
-      ],
-      ['Release disk', 'Flush again', ({ node }) => ({ type: 'release_disk', node })],
-    ),
-    toggle(
-      ({ node }) => node?.diskFull,
-      [
-        'Fill disk',
-        'Writes wait until there is space on the disk',
-        ({ node }) => ({ type: 'fill_disk', node }),
-      ],
-      ['Free disk', 'Make space on the disk', ({ node }) => ({ type: 'free_disk', node })],
-    ),
-    [
-      'Lose disk',
-      'Stop the node and delete its data. It restarts with an empty disk',
-      ({ node }) => ({ type: 'lose_disk', node }),
-    ],
-    toggle(
-      ({ node }) => (node?.flushLatencyNs ?? 0) >= SLOW_FLUSH_NS,
-      [
-        'Slow disk',
-        'Each flush takes 20 ms',
-        ({ node }) => ({ type: 'slow_disk', node, flush_latency_ns: SLOW_FLUSH_NS }),
-      ],
-      [
-        'Normal disk',
-        'Each flush takes 0.2 ms',
-        ({ node }) => ({ type: 'slow_disk', node, flush_latency_ns: FLUSH_NS }),
-      ],
-    ),
-    toggle(
-      ({ node }) => node?.noClients,
-      [
-        'No clients',
-        'Cut the node off from all clients, but not from other nodes',
-        ({ node }) => ({ type: 'cut_off', node, from: 'clients' }),
-      ],
-      [
-        'Reconnect clients',
-        'Let clients reach the node again',
-        ({ node }) => ({ type: 'reconnect', node, to: 'clients' }),
-      ],
-    ),
-    // A user's application has no placement.
-    ...(!pageSource().isSharded
-      ? []
-      : [
-          toggle(
-            ({ node }) => node?.noPlacement,
-            [
-              'No placement',
-              'Cut the node off from placement, but not from other nodes',
-              ({ node }) => ({ type: 'cut_off', node, from: 'placement' }),
-            ],
-            [
-              'Reconnect placement',
-              'Let placement reach the node again',
-              ({ node }) => ({ type: 'reconnect', node, to: 'placement' }),
-            ],
-          ),
-        ]),
-    toggle(
-      ({ node }) => Math.abs(node?.clockOffsetNs ?? 0) >= CLOCK_AHEAD_NS / 2,
-      [
-        'Clock ahead',
-        'Set its clock 0.3 s ahead',
-        ({ node }) => ({ type: 'set_clock', node, offset_ns: CLOCK_AHEAD_NS, drift_ppm: 0 }),
-      ],
-      [
-        'Correct clock',
-        'Correct its clock: it stands still until the true time catches up',
-        ({ node }) => ({ type: 'set_clock', node, offset_ns: 0, drift_ppm: 0 }),
       ],
     ),
   ],
@@ -247,19 +179,7 @@ const ACTIONS = {
       ({ replica }) => replica?.role !== 'learner' && 'Only a learner can be promoted',
     ],
     ['Remove', 'Remove this replica from the shard, and delete its data', move('gone')],
-    toggle(
-      ({ replica }) => replica?.applyHeld,
-      [
-        'Hold apply',
-        'Store new entries, but apply none',
-        ({ node, shard }) => ({ type: 'hold_apply', node, shard }),
-      ],
-      [
-        'Release apply',
-        'Apply entries again',
-        ({ node, shard }) => ({ type: 'release_apply', node, shard }),
-      ],
-    ),
+    ...faultActions('replica'),
   ],
   shard: [
     [
@@ -283,17 +203,7 @@ const ACTIONS = {
     ['Read', 'Client 1 reads the key', ({ key }) => ({ type: 'read', key })],
     ['Delete', 'Client 1 deletes the key', ({ key }) => ({ type: 'delete', key })],
   ],
-  placement: [
-    toggle(
-      ({ view }) => view.placementDown,
-      ['Crash placement', 'Stop placement at once', () => ({ type: 'crash_placement' })],
-      [
-        'Restart placement',
-        'Start placement again from its disk and the reports of the nodes',
-        () => ({ type: 'restart_placement' }),
-      ],
-    ),
-  ],
+  placement: faultActions('placement'),
   client: [
     ['Stop load', 'Clients send no more requests', () => ({ type: 'load', on: false })],
     [
@@ -393,7 +303,7 @@ export function buttonsFor(view, selection, details) {
   const isDeleted = kind === 'replica' && facts.replica?.role === 'tombstone';
   return (kind === 'shard' && !shard ? [] : ACTIONS[isDeleted ? 'place' : kind]).map((action) => {
     const { isOn, begin, end } = 'isOn' in action ? action : toggle(() => false, action, action);
-    const [label, title, commands, obstacle] = isOn(facts) ? end : begin;
+    const [label, title, commands, obstacle] = isOn(facts, target) ? end : begin;
     const reason = obstacle?.(facts, target) || '';
     const all = [commands(target, facts)].flat();
     const command = /** @type {Command} */ (all.pop());

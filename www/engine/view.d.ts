@@ -203,6 +203,20 @@ export declare class Engine {
   versions(): Versions;
 }
 
+export type ActiveFault = {
+  /** What has failed. */
+  fault: Fault,
+  /** The name of its kind, such as `disk stuck`. */
+  name: string,
+  /** The node that it affects, if it is a single one. */
+  node: NodeId | null,
+  /** The shard, if it affects a single replica. */
+  shard: ShardId | null,
+  /** What it does. */
+  effects: Array<Effect>,
+  /** The label and the command of a button that ends it, if it can block a phase. */
+  remedy: [string, Command] | null, };
+
 export type Activity = {
   /** What it does. */
   kind: ActivityKind,
@@ -440,120 +454,42 @@ export type ClientHistory = {
 
 export type Command = { "type": "next_phase" } | { "type": "phase",
   /** The phase, from 1 to 4. */
-  phase: number, } | { "type": "crash",
-  /** Which node. */
-  node: NodeId, } | { "type": "restart",
-  /** Which node. */
-  node: NodeId, } | { "type": "pause",
-  /** Which node. */
-  node: NodeId, } | { "type": "resume",
-  /** Which node. */
-  node: NodeId, } | { "type": "isolate",
-  /** Which node. */
-  node: NodeId, } | { "type": "separate",
+  phase: number, } | { "type": "crash", node: NodeId, } | { "type": "restart", node: NodeId, } | { "type": "pause", node: NodeId, } | { "type": "resume", node: NodeId, } | { "type": "isolate", node: NodeId, } | { "type": "separate",
   /** The groups. Nodes within a group can talk. */
   groups: Array<Array<NodeId>>,
   /** Cut only messages from an earlier group to a later one. */
-  one_way: boolean, } | { "type": "cut" } & LinkTraffic | { "type": "hold" } & LinkTraffic | { "type": "release" } & LinkTraffic | { "type": "heal_link" } & LinkTraffic | { "type": "slow_link",
-  /** From which node. */
-  from: NodeId,
-  /** To which node. */
-  to: NodeId,
+  one_way: boolean, } | { "type": "cut" } & LinkTraffic | { "type": "hold" } & LinkTraffic | { "type": "release" } & LinkTraffic | { "type": "heal_link" } & LinkTraffic | { "type": "slow_link", from: NodeId, to: NodeId,
   /** The delay, at most [`DELAY_MAX_NS`](Self::DELAY_MAX_NS). */
-  by_ns: number, } | { "type": "lossy_link",
-  /** From which node. */
-  from: NodeId,
-  /** To which node. */
-  to: NodeId,
+  by_ns: number, } | { "type": "lossy_link", from: NodeId, to: NodeId,
   /** Share of messages that are lost. */
   loss_permille: number,
   /** Share of messages that arrive twice. */
   duplicate_permille: number,
   /** Longest random delay of a message. Later messages can overtake it. At most
  * [`DELAY_MAX_NS`](Self::DELAY_MAX_NS). */
-  reorder_ns: number, } | { "type": "cut_off",
-  /** Which node. */
-  node: NodeId,
+  reorder_ns: number, } | { "type": "cut_off", node: NodeId,
   /** Clients or placement. */
-  from: ExternalPeer, } | { "type": "reconnect",
-  /** Which node. */
-  node: NodeId,
+  from: ExternalPeer, } | { "type": "reconnect", node: NodeId,
   /** Clients or placement. */
-  to: ExternalPeer, } | { "type": "heal" } | { "type": "heal_node",
-  /** Which node. */
-  node: NodeId, } | { "type": "drop_message",
-  /** Which message. */
-  id: number, } | { "type": "delay_message",
-  /** Which message. */
-  id: number,
+  to: ExternalPeer, } | { "type": "heal" } | { "type": "heal_node", node: NodeId, } | { "type": "drop_message", id: number, } | { "type": "delay_message", id: number,
   /** The delay, at most [`DELAY_MAX_NS`](Self::DELAY_MAX_NS). */
-  by_ns: number, } | { "type": "duplicate_message",
-  /** Which message. */
-  id: number, } | { "type": "release_message",
-  /** Which message. */
-  id: number, } | { "type": "elect",
-  /** Of which shard. */
-  shard: ShardId,
-  /** On which node. */
-  node: NodeId, } | { "type": "hold_timers" } | { "type": "release_timers" } | { "type": "hold_apply",
-  /** On which node. */
-  node: NodeId,
-  /** Of which shard. */
-  shard: ShardId, } | { "type": "release_apply",
-  /** On which node. */
-  node: NodeId,
-  /** Of which shard. */
-  shard: ShardId, } | { "type": "slow_disk",
-  /** On which node. */
-  node: NodeId,
+  by_ns: number, } | { "type": "duplicate_message", id: number, } | { "type": "release_message", id: number, } | { "type": "elect", shard: ShardId, node: NodeId, } | { "type": "hold_timers" } | { "type": "release_timers" } | { "type": "hold_apply", node: NodeId, shard: ShardId, } | { "type": "release_apply", node: NodeId, shard: ShardId, } | { "type": "slow_disk", node: NodeId,
   /** The time of a flush, at most [`DELAY_MAX_NS`](Self::DELAY_MAX_NS). */
-  flush_latency_ns: number, } | { "type": "hold_disk",
-  /** On which node. */
-  node: NodeId, } | { "type": "release_disk",
-  /** On which node. */
-  node: NodeId, } | { "type": "fill_disk",
-  /** On which node. */
-  node: NodeId, } | { "type": "free_disk",
-  /** On which node. */
-  node: NodeId, } | { "type": "lose_disk",
-  /** On which node. */
-  node: NodeId, } | { "type": "set_clock",
-  /** Which node. */
-  node: NodeId,
+  flush_latency_ns: number, } | { "type": "hold_disk", node: NodeId, } | { "type": "release_disk", node: NodeId, } | { "type": "fill_disk", node: NodeId, } | { "type": "free_disk", node: NodeId, } | { "type": "lose_disk", node: NodeId, } | { "type": "set_clock", node: NodeId,
   /** How far the clock is ahead, at most [`CLOCK_OFFSET_MAX_NS`](Self::CLOCK_OFFSET_MAX_NS)
  * in either direction. */
   offset_ns: number,
   /** How much faster the clock runs, at most
  * [`CLOCK_DRIFT_MAX_PPM`](Self::CLOCK_DRIFT_MAX_PPM) in either direction. */
-  drift_ppm: number, } | { "type": "split",
-  /** Which shard. */
-  shard: ShardId,
+  drift_ppm: number, } | { "type": "split", shard: ShardId,
   /** First key of the new shard. */
-  key: Key, } | { "type": "transfer_leader",
-  /** Which shard. */
-  shard: ShardId,
-  /** To which node. */
-  node: NodeId, } | { "type": "move",
-  /** Which shard. */
-  shard: ShardId,
+  key: Key, } | { "type": "transfer_leader", shard: ShardId, node: NodeId, } | { "type": "move", shard: ShardId,
   /** The nodes of the voters. */
   voters: Array<NodeId>,
   /** The nodes of the learners. */
-  learners: Array<NodeId>, } | { "type": "crash_placement" } | { "type": "restart_placement" } | { "type": "write",
-  /** Which key. */
-  key: Key,
-  /** The new value. */
-  value: number, } | { "type": "read",
-  /** Which key. */
-  key: Key, } | { "type": "delete",
-  /** Which key. */
-  key: Key, } | { "type": "compare_and_set",
-  /** Which key. */
-  key: Key,
+  learners: Array<NodeId>, } | { "type": "crash_placement" } | { "type": "restart_placement" } | { "type": "write", key: Key, value: number, } | { "type": "read", key: Key, } | { "type": "delete", key: Key, } | { "type": "compare_and_set", key: Key,
   /** The expected value; `None` means that the key has no value. */
-  expected: number | null,
-  /** The new value. */
-  value: number, } | { "type": "scan",
+  expected: number | null, value: number, } | { "type": "scan",
   /** First key. */
   start: Key,
   /** The key after the last one. */
@@ -569,21 +505,9 @@ export type Command = { "type": "next_phase" } | { "type": "phase",
   /** One of the shards. */
   shard: ShardId,
   /** Its neighbour. */
-  with: ShardId, } | { "type": "back_up" } | { "type": "restore_disk",
-  /** On which node. */
-  node: NodeId, } | { "type": "restore_placement" } | { "type": "lose_placement" } | { "type": "flip_bit",
-  /** On which node. */
-  node: NodeId,
+  with: ShardId, } | { "type": "back_up" } | { "type": "restore_disk", node: NodeId, } | { "type": "restore_placement" } | { "type": "lose_placement" } | { "type": "flip_bit", node: NodeId,
   /** The shard of the replica. */
-  shard: ShardId, } | { "type": "drain",
-  /** Which node. */
-  node: NodeId, } | { "type": "undrain",
-  /** Which node. */
-  node: NodeId, } | { "type": "pre_vote",
-  /** Of which shard. */
-  shard: ShardId,
-  /** On which node. */
-  node: NodeId, } | { "type": "client",
+  shard: ShardId, } | { "type": "drain", node: NodeId, } | { "type": "undrain", node: NodeId, } | { "type": "pre_vote", shard: ShardId, node: NodeId, } | { "type": "client",
   /** Its number, from 1. */
   number: number, };
 
@@ -713,6 +637,8 @@ export type DistinguishingEvent = {
   /** The same for the other group. */
   others: [number, number], };
 
+export type Effect = "endsProcess" | "stopsTasks" | "stopsFlushes" | "slowsFlushes" | "losesData" | "stopsApply" | "breaksLinks" | "slowsLinks" | "isolates" | "blocksClients" | "blocksPlacement" | "skewsClock" | "survivesCrash";
+
 export type EntryKind = "data" | "membership" | "split" | "blank" | "freeze" | "absorb" | "fence" | "thaw";
 
 export type EntryState = "absent" | "open" | "committed" | "void" | "doomed";
@@ -755,33 +681,7 @@ export type Export = "text" | "json" | "perfetto" | "mermaid";
 
 export type ExternalPeer = "clients" | "placement";
 
-export type Fault = { "kind": "crash",
-  /** The node. */
-  node: number, } | { "kind": "pause",
-  /** The node. */
-  node: number, } | { "kind": "isolation",
-  /** The node. */
-  node: number, } | { "kind": "links",
-  /** Sender and receiver of each link. */
-  links: Array<[number, number]>, } | { "kind": "slowLink",
-  /** The sender. */
-  from: number,
-  /** The receiver. */
-  to: number, } | { "kind": "disk",
-  /** The node. */
-  node: number,
-  /** What is wrong with it. */
-  state: DiskFault, } | { "kind": "apply",
-  /** The node. */
-  node: number,
-  /** The shard. */
-  shard: number, } | { "kind": "clock",
-  /** The node. */
-  node: number, } | { "kind": "noClients",
-  /** The node. */
-  node: number, } | { "kind": "noPlacement",
-  /** The node. */
-  node: number, } | { "kind": "placementDown" };
+export type Fault = { "kind": "crash", node: number, } | { "kind": "pause", node: number, } | { "kind": "isolation", node: number, } | { "kind": "links", links: Array<[number, number]>, } | { "kind": "slowLink", from: number, to: number, } | { "kind": "disk", node: number, state: DiskFault, } | { "kind": "apply", node: number, shard: number, } | { "kind": "clock", node: number, } | { "kind": "noClients", node: number, } | { "kind": "noPlacement", node: number, } | { "kind": "placementDown" };
 
 export type Focus = {
   /** The shards that it is about; the others fold. Empty for all. */
@@ -1049,7 +949,9 @@ export type MessageKind = "vote" | "pre_vote" | "append" | "heartbeat" | "snapsh
 
 export type Milestone = { "kind": "elected" } | { "kind": "phaseCompleted",
   /** The phase, from 1 to 4. */
-  phase: number, };
+  phase: number, } | { "kind": "fault",
+  /** What it does. */
+  effects: Array<Effect>, } | { "kind": "repair" };
 
 export type MissingVoter = {
   /** Its node. */
@@ -1088,16 +990,8 @@ export type Node = {
   status: NodeStatus,
   /** Whether all links to and from it are cut. */
   isolated: boolean,
-  /** Whether it is cut off from all clients. */
-  noClients: boolean,
-  /** Whether it is cut off from placement. */
-  noPlacement: boolean,
   /** How long a flush of its disk takes. */
   flushLatencyNs: number,
-  /** Whether its disk has stopped flushing. */
-  diskHeld: boolean,
-  /** Whether its disk is full. */
-  diskFull: boolean,
   /** The offset of its clock; `None` if it is unknown, as on real machines. */
   clockOffsetNs: number | null,
   /** Whether it has replicas, but none that votes. */
@@ -2078,7 +1972,9 @@ export type View = {
   placementDown: boolean,
   /** The splits of hot shards that placement proposes, in a sentence each. */
   proposals: Array<string>,
-  /** The faults and their effect, oldest first. A long run drops the oldest faults that have ended. */
+  /** The active faults, by node. Of slow and lossy links, only [`links`](Self::links) tells. */
+  faults: Array<ActiveFault>,
+  /** The faults so far and their impact, oldest first. A long run drops the oldest faults that have ended. */
   incidents: Array<Incident>,
   /** What was sent since the start, by kind. */
   traffic: Array<Traffic>,

@@ -1,4 +1,4 @@
-// The nodes. The head of each card has the node's name, its switch and its fault, and the foot has its load. Lines
+// The nodes. The head of each card has the node's name, its switch and its faults, and the foot has its load. Lines
 // between the heads are links with a fault. Heads and links stay visible when the scene scrolls. Part of the scene.
 
 import { renderSvg } from '../dom.js';
@@ -14,29 +14,12 @@ import { fitting, widthOf } from './measure.js';
 const SERVICE_STATES = /** @type {const} */ (['halted', 'starting', 'drained', 'draining']);
 
 /**
- * The most important fault of a node in a few words; '' for none.
- * @param {Node} node
+ * The active faults of a node as a whole, the most important first.
+ * @param {View} view
+ * @param {number} id
  */
-export function faultOf(node) {
-  if (node.status === 'down') return 'crashed';
-  if (node.status === 'paused') return 'paused';
-  return node.isolated ? 'cut off' : '';
-}
-
-/**
- * Everything that is wrong with a node.
- * @param {Node} node
- */
-export function faultsOf(node) {
-  /** @type {[boolean, string][]} */
-  const faults = [
-    [faultOf(node) !== '', faultOf(node)],
-    [node.diskFull, 'disk full'],
-    [node.diskHeld, 'disk stuck'],
-    [node.noClients, 'no clients'],
-    [node.noPlacement, 'no placement'],
-  ];
-  return faults.filter(([isOn]) => isOn).map(([, text]) => text);
+export function faultsOf({ faults }, id) {
+  return faults.filter(({ node, shard }) => node === id && shard === null);
 }
 
 /** @typedef {{ mark: string, text: string, isBroken: boolean }} LinkFault a short mark, and a sentence */
@@ -119,9 +102,10 @@ export class Cards {
     const cards = view.nodes.map((node) => {
       const { id, status, isolated } = node;
       const isSelected = selection.kind === 'node' && selection.id === id;
+      const isWell = status === 'up' && !isolated;
       const look = [
         'card',
-        faultOf(node) ? status : 'well',
+        isWell ? 'well' : status,
         isolated && 'isolated',
         isEmpty(node) && 'empty',
         id === hotNode && `hot ${hue(shard?.id ?? null)}`,
@@ -129,19 +113,27 @@ export class Cards {
       ];
       const hasTombstone = view.replicas.some((replica) => replica.node === id);
       // Where keys are drawn, an empty card needs no words.
-      const isUnused = !geometry.size.keyed && isEmpty(node) && !hasTombstone && !faultOf(node);
+      const isUnused = !geometry.size.keyed && isEmpty(node) && !hasTombstone && isWell;
       const service = SERVICE_STATES.find((state) => details?.[state].includes(id)) ?? '';
       const clock =
         isDetailed && geometry.roomy && node.clockOffsetNs !== 0 ? offset(node.clockOffsetNs) : '';
-      // The box of the one client says which nodes it reaches.
-      const [fault] = faultsOf(geometry.clientBox ? { ...node, noClients: false } : node);
-      const label = fault ?? (service || clock);
+      // The box of the one client says which nodes it reaches, and the offset of a clock says more than a badge.
+      const faults = faultsOf(view, id).filter(
+        ({ effects }) =>
+          !(geometry.clientBox && effects.includes('blocksClients')) &&
+          !(clock && effects.includes('skewsClock')),
+      );
+      const labels = faults.length > 0 ? faults.map(({ name }) => name) : [service || clock];
+      const label = labels.join(', ');
       const room =
         geometry.power(id - 1).x - geometry.card(id - 1).x - besideName(node, geometry) - 18;
-      const inHead = fitting([label], room, 11, true);
       const isTrouble = label !== clock;
-      // A label that finds no room beside the name stands in the foot.
-      const inFoot = inHead || label === clock ? '' : label;
+      // What finds no room beside the name stands in the foot. A fault leaves at least a sign in the head.
+      const sign = faults.length > 0 && status === 'up' ? '!' : '';
+      const inHead = fitting([label, labels[0] ?? ''], room, 11, true) || sign;
+      const rest = inHead === label || !isTrouble ? [] : labels.filter((it) => it !== inHead);
+      // The card's look shows that a node is down, so the last fault is the one that needs words.
+      const inFoot = rest.length > 0 ? [rest.join(', '), rest.at(-1) ?? ''] : [];
       return {
         node,
         label,
@@ -174,7 +166,7 @@ export class Cards {
 
 /**
  * @typedef {{
- *   node: Node, label: string, isTrouble: boolean, inHead: string, inFoot: string, look: string, isSelected: boolean,
+ *   node: Node, label: string, isTrouble: boolean, inHead: string, inFoot: string[], look: string, isSelected: boolean,
  *   isUnused: boolean,
  * }} Card
  */
@@ -190,11 +182,7 @@ const nameStart = ({ roomy, isStacked }) => (roomy ? 14 : isStacked ? 5 : 8);
  * @param {unknown} gauge
  * @param {Geometry} geometry
  */
-function drawCard(
-  { node: { id, sleepingReplicas }, look, isUnused, inFoot, isTrouble },
-  gauge,
-  geometry,
-) {
+function drawCard({ node: { id, sleepingReplicas }, look, isUnused, inFoot }, gauge, geometry) {
   const { x, y, w, h } = geometry.card(id - 1);
   const { small } = geometry.font;
   const asleep = count(sleepingReplicas);
@@ -202,14 +190,15 @@ function drawCard(
     sleepingReplicas > 0 && !geometry.pinsNodes
       ? [`${asleep} replicas asleep`, `${asleep} asleep`]
       : [];
+  const isWarning = inFoot.length > 0;
   const foot = geometry.pinsNodes
     ? ''
-    : fitting(inFoot ? [inFoot] : sleeping, w - 2, small, Boolean(inFoot));
+    : fitting(isWarning ? inFoot : sleeping, w - 2, small, isWarning);
   return svg`<g class=${look}>
     <rect class="back" rx=${geometry.isStacked ? 6 : 10} x=${x} y=${y} width=${w} height=${h}></rect>
     <rect class="veil" rx="10" x=${x} y=${y} width=${w} height=${h}></rect>
     <text class="small" x=${x + w / 2} y=${y + h / 2} text-anchor="middle">${isUnused ? fitting(['holds no data', 'no data'], w, small) : ''}</text>
-    <text class="small ${inFoot && isTrouble ? 'bad' : ''}" x=${x + w / 2} y=${y + h - 4} text-anchor="middle">${foot}</text>
+    <text class="small ${isWarning ? 'bad' : ''}" x=${x + w / 2} y=${y + h - 4} text-anchor="middle">${foot}</text>
     ${foot ? nothing : gauge}
   </g>`;
 }

@@ -12,7 +12,7 @@ import { html, nothing, render } from '../vendor/lit-html.js';
 import { GLYPHS } from './entries.js';
 
 /** @import { Session } from '../session.js' */
-/** @import { Command, Excerpt, Shard, SplitEntry, State, Topic, View } from '../types.d.ts' */
+/** @import { Excerpt, Shard, SplitEntry, State, Topic, View } from '../types.d.ts' */
 
 /** A narrow window has no room beside the cluster for the list of captions or their details. */
 const IS_NARROW = matchMedia('(max-width: 999px)');
@@ -61,15 +61,14 @@ export class Exhibit {
    * @param {View} view
    * @param {State} state
    */
-  #drawTools([key, value], holdsTimers, { nodes, shards }, state) {
+  #drawTools([key, value], holdsTimers, { faults, shards }, state) {
     const { session } = this;
     /** @type {(command: string, button: unknown) => unknown} */
     const ifAllowed = (command, button) => (state.commands.includes(command) ? button : nothing);
     const [shard, tools] = [shards.length === 1 && shards[0], state.activity.tools(state)];
-    /** @type {Command[]} */
-    const repairs = nodes
-      .filter((it) => it.noClients)
-      .map(({ id }) => ({ type: 'reconnect', node: id, to: 'clients' }));
+    const repairs = faults.flatMap(({ effects, remedy }) =>
+      remedy && effects.includes('blocksClients') ? [remedy[1]] : [],
+    );
     const reconnect = () => session.commands.submitTogether(() => [...repairs], 'answer');
     return html`<span class="by-hand">
       ${ifAllowed('write', html`<button type="button" @click=${() => session.commands.submit({ type: 'write', key, value }, 'answer')}>Write ${value}</button>`)}

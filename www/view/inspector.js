@@ -47,7 +47,9 @@ const DESCRIPTIONS = {
       .map((r) => `${shardName(view, r.shard)} ${roleWord(r.role)}`);
     if (held.length > REPLICAS_MAX) replicas.push(`${held.length - REPLICAS_MAX} more`);
     const state =
-      faultsOf(node).join(', ') || (node.hasNoVoter ? 'up, has no vote in any shard' : 'up');
+      faultsOf(view, id)
+        .map(({ name }) => name)
+        .join(', ') || (node.hasNoVoter ? 'up, has no vote in any shard' : 'up');
     return {
       title: `Node ${node.name}`,
       facts: [

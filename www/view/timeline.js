@@ -13,6 +13,7 @@ import { STRETCH, scaleOf } from './time-scale.js';
 /** @import { Scale } from './time-scale.js' */
 
 /** @typedef {Scale & { y(key: number): number }} Scales */
+/** @typedef {Mark & { shift: number }} PlacedMark `shift` is the distance of its glyph from its line */
 /** @typedef {{ text: string, left: number, right: number, middle: number }} GapLabel */
 
 /** Room above the bands for marks, and below them for times. */
@@ -220,11 +221,11 @@ export class Timeline {
   }
 
   /**
-   * @param {Mark} mark
+   * @param {PlacedMark} mark
    * @param {Scale} scale
    * @param {View} view
    */
-  #drawMark({ seq, name, glyph, text: own, timeNs, isFault }, { x, width }, { incidents }) {
+  #drawMark({ seq, name, glyph, text: own, timeNs, isFault, shift }, { x, width }, { incidents }) {
     // One command can cut many links. Its incident names them together.
     const links = incidents.find(
       ({ atNs, fault }) => atNs === timeNs && ['links', 'isolation'].includes(fault.kind),
@@ -236,8 +237,8 @@ export class Timeline {
     return svg`<g class="mark ${kind}" transform="translate(${x(timeNs)} 0)" @click=${explain}>
       <title>${clock(timeNs)} ${text}</title>
       <path d="M0 ${TOP}v${this.height}"></path>
-      <text y="11" text-anchor=${anchorAt(x(timeNs), width, 8)}>${glyph}</text>
-      <rect class="tap" x="-9" width="18" height=${TOP}></rect>
+      <text x=${shift} y="11" text-anchor=${anchorAt(x(timeNs), width, 8)}>${glyph}</text>
+      <rect class="tap" x=${shift - 9} width="18" height=${TOP}></rect>
     </g>`;
   }
 
@@ -338,22 +339,25 @@ function pathsOf(interruptions, ranges, { x, y, from: startNs, to: endNs }, runE
 }
 
 /**
- * The marks that fit: of two that would overlap, the one with the higher rank.
+ * The marks that fit: of two that would overlap, the one with the higher rank. A fault gives way only to another fault;
+ * beside any other mark, its glyph moves aside.
  * @param {Mark[]} marks
  * @param {Scale} scale
  */
 function withRoom(marks, scale) {
-  /** @type {Mark[]} */
+  /** @type {(PlacedMark & { left: number, right: number })[]} */
   const taken = [];
-  /** @type {(mark: Mark) => [number, number]} */
-  const extentOf = ({ timeNs, glyph }) => {
-    const [x, w] = [scale.x(timeNs), Math.max(MARK_WIDTH, widthOf(glyph, 11, true) + 3)];
-    const left = x - w * { start: 0, middle: 0.5, end: 1 }[anchorAt(x, scale.width, 8)];
-    return [left, left + w];
-  };
   for (const mark of marks.filter((m) => m.rank > 0).sort((a, b) => b.rank - a.rank)) {
-    const [left, right] = extentOf(mark);
-    if (taken.map(extentOf).every(([from, to]) => to <= left || right <= from)) taken.push(mark);
+    const [x, w] = [scale.x(mark.timeNs), Math.max(MARK_WIDTH, widthOf(mark.glyph, 11, true) + 3)];
+    const own = x - w * { start: 0, middle: 0.5, end: 1 }[anchorAt(x, scale.width, 8)];
+    const blockerAt = (/** @type {number} */ left) =>
+      taken.find((other) => other.left < left + w && left < other.right);
+    const blocker = blockerAt(own);
+    const movesAside = mark.milestone?.kind === 'fault' && blocker?.milestone?.kind !== 'fault';
+    const aside = blocker && movesAside ? [blocker.right, blocker.left - w - 1] : [];
+    const fits = (/** @type {number} */ left) => left >= 0 && left + w <= scale.width;
+    const left = [own, ...aside.filter(fits)].find((it) => !blockerAt(it));
+    if (left !== undefined) taken.push({ ...mark, shift: left - own, left, right: left + w });
   }
   return taken.sort((a, b) => a.timeNs - b.timeNs);
 }

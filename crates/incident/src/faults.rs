@@ -91,7 +91,7 @@ fn view(
     elected.dedup();
     IncidentView {
         text: what,
-        node: fault.node(),
+        node: fault.node().map(|node| node.0),
         fault,
         at_ns: period.from,
         ended_ns: period.to,

@@ -213,7 +213,11 @@ impl LiveCluster {
             Command::Crash { node } => self.crash(Endpoint::Node(node)),
             Command::CrashPlacement => self.crash(Endpoint::Placement),
             Command::Restart { node } => Ok(self.start_process(Endpoint::Node(node))?),
-            Command::RestartPlacement => Ok(self.start_process(Endpoint::Placement)?),
+            Command::RestartPlacement => {
+                self.start_process(Endpoint::Placement)?;
+                self.state.borrow_mut().record(EventKind::PlacementRestarted {});
+                Ok(())
+            }
             Command::Pause { node } => self.pause(node),
             Command::Resume { node } => self.resume(node),
             Command::Isolate { node } => {

@@ -165,6 +165,7 @@ impl GroupHistory {
             safety: state.safety,
             ..View::default()
         };
+        view.set_faults(self.outages.active_faults.iter());
         let View { phase, scenario, captions, .. } = &mut view;
         add_own_captions(phase, scenario, captions, log.commands());
         set_headline(&mut view, &self.outages, &interruptions, Story::default());

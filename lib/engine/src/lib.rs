@@ -12,6 +12,7 @@ pub mod command;
 pub mod difference;
 pub mod error;
 pub mod export;
+pub mod fault;
 #[cfg(not(target_arch = "wasm32"))]
 pub mod film_page;
 pub mod group;

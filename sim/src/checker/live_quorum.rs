@@ -16,6 +16,7 @@ use litemap::LiteMap;
 
 use super::disks::{Disks, Rows};
 use super::{Property, PropertyInfo, Topic};
+use crate::fault::{ActiveFaults, Effect};
 use crate::options::Options;
 use shardscope_core::event::{Event, EventKind};
 use shardscope_core::id::{NodeId, ReplicaId, ShardId};
@@ -33,14 +34,11 @@ pub(crate) struct LiveQuorum {
     /// gone. This is the longest election timeout, because a leader waits that long for its voters before it
     /// proposes a change.
     stuck_after: Duration,
-    /// When each node that is down went down.
-    down: LiteMap<NodeId, Time>,
-    /// When each stuck disk became stuck.
-    stuck: LiteMap<NodeId, Time>,
+    faults: ActiveFaults,
+    /// The same as if no node crashed: a crash does not make a stuck replica apply entries until it starts again.
+    without_crashes: ActiveFaults,
     /// When the first replica of each shard got its data.
     created: LiteMap<ShardId, Time>,
-    /// When each stuck apply loop became stuck.
-    held: LiteMap<(NodeId, ShardId), Time>,
     /// The newest membership of each shard, with its log index.
     memberships: LiteMap<ShardId, (u64, Rc<Config>)>,
     /// A split that was just proposed without a quorum. It is a violation unless raft drops it at once, as it does
@@ -50,13 +48,24 @@ pub(crate) struct LiveQuorum {
 
 impl LiveQuorum {
     pub(crate) fn new(options: &Options) -> Self {
-        let down = Default::default();
-        let stuck = Default::default();
-        let created = Default::default();
-        let held = Default::default();
-        let memberships = Default::default();
-        let stuck_after = Duration::from_millis(options.election_timeout_ms.1);
-        Self { stuck_after, down, stuck, created, held, memberships, bad_split: None }
+        Self {
+            stuck_after: Duration::from_millis(options.election_timeout_ms.1),
+            faults: ActiveFaults::default(),
+            without_crashes: ActiveFaults::default(),
+            created: LiteMap::new(),
+            memberships: LiteMap::new(),
+            bad_split: None,
+        }
+    }
+
+    /// Whether a replica has been down or unable to store for so long that the leader must know.
+    fn is_gone(&self, node: NodeId, shard: ShardId, now: Time) -> bool {
+        has_passed(self.faults.since(node, shard, Effect::EndsProcess), GONE_AFTER, now)
+            || has_passed(
+                self.faults.since(node, shard, Effect::StopsFlushes),
+                self.stuck_after,
+                now,
+            )
     }
 
     fn record_membership(&mut self, shard: ShardId, index: u64, config: &Rc<Config>) {
@@ -68,11 +77,9 @@ impl LiveQuorum {
     /// Checks a split that is proposed at `now`. Returns whether there was anything to compare.
     fn check_split(&self, shard: ShardId, now: Time) -> Result<bool, String> {
         let Some((_, config)) = self.memberships.get(&shard) else { return Ok(false) };
-        let over = |since: Option<&Time>, after| since.is_some_and(|at| *at + after <= now);
         let can_apply = |node: NodeId| {
-            !over(self.down.get(&node), GONE_AFTER)
-                && !over(self.stuck.get(&node), self.stuck_after)
-                && !over(self.held.get(&(node, shard)), self.stuck_after)
+            let stuck = self.without_crashes.since(node, shard, Effect::StopsApply);
+            !self.is_gone(node, shard, now) && !has_passed(stuck, self.stuck_after, now)
         };
         if config.has_quorum(|_, node| can_apply(node)) {
             return Ok(true);
@@ -88,14 +95,12 @@ impl LiveQuorum {
 
     /// Whether the replica can accept entries.
     fn is_live(&self, shard: ShardId, (replica, node): (ReplicaId, NodeId), disks: &Disks) -> bool {
-        let over = |since: Option<&Time>, after| since.is_some_and(|at| *at + after <= disks.now);
         let has_data = || {
             let rows = [disks.written(node, replica), disks.once_durable(node, replica)];
             rows.into_iter().flatten().any(Rows::is_initialized)
         };
-        !over(self.down.get(&node), GONE_AFTER)
-            && !over(self.stuck.get(&node), self.stuck_after)
-            && (!over(self.created.get(&shard), self.stuck_after) || has_data())
+        let is_new = !has_passed(self.created.get(&shard).copied(), self.stuck_after, disks.now);
+        !self.is_gone(node, shard, disks.now) && (is_new || has_data())
     }
 
     /// Checks the membership `config` that the replica appended at `index`. Returns whether there
@@ -129,6 +134,10 @@ impl LiveQuorum {
     }
 }
 
+fn has_passed(since: Option<Time>, time: Duration, now: Time) -> bool {
+    since.is_some_and(|since| since + time <= now)
+}
+
 impl Property for LiveQuorum {
     fn info(&self) -> PropertyInfo {
         PropertyInfo {
@@ -147,18 +156,10 @@ impl Property for LiveQuorum {
             EventKind::SplitDropped { shard, .. } => {
                 self.bad_split.take_if(|(of, at, _)| (*of, *at) == (shard, event.time));
             }
-            EventKind::ApplyHeld { node, shard, .. } => {
-                self.held.insert((node, shard), event.time);
-            }
-            // A restart releases a stuck apply loop.
-            EventKind::ApplyReleased { node, shard, .. }
-            | EventKind::ReplicaStarted { node, shard, .. } => _ = self.held.remove(&(node, shard)),
-            EventKind::NodeCrashed { node, .. } => _ = self.down.insert(node, event.time),
-            EventKind::NodeStarted { node, .. } => _ = self.down.remove(&node),
-            EventKind::DiskHeld { node } => _ = self.stuck.insert(node, event.time),
-            EventKind::DiskReleased { node } => _ = self.stuck.remove(&node),
-            _ => {}
+            EventKind::NodeCrashed { .. } => {}
+            _ => _ = self.without_crashes.note(event),
         }
+        self.faults.note(event);
         let bad_split = self.bad_split.take_if(|(_, at, _)| *at < event.time);
         bad_split.map_or(Ok(()), |(.., why)| Err(why))
     }

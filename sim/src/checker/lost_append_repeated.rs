@@ -5,13 +5,13 @@
 //! earlier append, so the count begins again with each reply that comes too late. A leader whose apply loop is stuck
 //! is not checked, because it cannot read the snapshot that the follower may need.
 
-use std::collections::BTreeSet;
 use std::time::Duration;
 
 use litemap::LiteMap;
 
 use super::disks::Disks;
 use super::{Property, PropertyInfo, Topic};
+use crate::fault::{ActiveFaults, Effect};
 use crate::options::Options;
 use shardscope_core::event::{DropReason, Event, EventKind};
 use shardscope_core::id::{NodeId, ShardId};
@@ -32,8 +32,7 @@ pub(crate) struct LostAppendRepeated {
     heartbeat: Duration,
     /// The last append to each follower, until it arrives.
     appends: LiteMap<Stream, Append>,
-    /// The replicas whose apply loop is stuck.
-    stuck: BTreeSet<(ShardId, NodeId)>,
+    faults: ActiveFaults,
 }
 
 struct Append {
@@ -50,25 +49,15 @@ struct Append {
 impl LostAppendRepeated {
     pub(crate) fn new(options: &Options) -> Self {
         let heartbeat = Duration::from_millis(options.heartbeat_ms);
-        Self { heartbeat, appends: LiteMap::new(), stuck: BTreeSet::new() }
-    }
-
-    fn note_apply_loop(&mut self, event: &EventKind) {
-        match *event {
-            EventKind::ApplyHeld { node, shard, .. } => _ = self.stuck.insert((shard, node)),
-            EventKind::ApplyReleased { node, shard, .. }
-            | EventKind::ReplicaStarted { node, shard, .. } => {
-                _ = self.stuck.remove(&(shard, node));
-            }
-            _ => {}
-        }
+        Self { heartbeat, appends: LiteMap::new(), faults: ActiveFaults::default() }
     }
 
     fn check_reply(&mut self, stream: Stream, now: Time) -> Result<(), String> {
         let Some(append) = self.appends.get_mut(&stream).filter(|it| it.is_lost) else {
             return Ok(());
         };
-        if !std::mem::take(&mut append.is_reached) || self.stuck.contains(&(stream.0, stream.1)) {
+        let is_stuck = self.faults.replica_health(stream.1, stream.0).has(Effect::StopsApply);
+        if !std::mem::take(&mut append.is_reached) || is_stuck {
             return Ok(());
         } else if append.heartbeats == 0 {
             append.first_at = now;
@@ -159,7 +148,7 @@ impl Property for LostAppendRepeated {
             }
             _ => {}
         }
-        self.note_apply_loop(&event.kind);
+        self.faults.note(event);
         Ok(())
     }
 
@@ -184,8 +173,9 @@ mod tests {
         let stream = (shard, node, NodeId(2));
         let is_accepted_after = |event| {
             let mut checker = LostAppendRepeated::new(&Options::default());
-            checker.note_apply_loop(&EventKind::ApplyHeld { node, shard, replica });
-            checker.note_apply_loop(&event);
+            for kind in [EventKind::ApplyHeld { node, shard, replica }, event] {
+                checker.faults.note(&Event { seq: 1, time: Time::ZERO, kind });
+            }
             let (first_at, last_at) = (Time::ZERO, Time::ZERO);
             let (is_lost, is_reached, heartbeats) = (true, true, HEARTBEATS_MAX);
             let append = Append { id: 1, is_lost, is_reached, heartbeats, first_at, last_at };

@@ -6,12 +6,12 @@
 //!
 //! A stuck replica that has been sent a snapshot is not checked, because OpenRaft then stores no entry and no vote.
 
-use std::collections::BTreeSet;
 use std::time::Duration;
 
 use litemap::LiteMap;
 
 use super::{Property, PropertyInfo, Topic};
+use crate::fault::{ActiveFaults, Effect};
 use crate::options::Options;
 use shardscope_core::event::{Event, EventKind, Role};
 use shardscope_core::id::{NodeId, ShardId};
@@ -25,52 +25,37 @@ const ELECTION_TIMEOUTS: u32 = 3;
 /// The checker for `T9`.
 pub(crate) struct StuckReplicaAnswers {
     bound: Duration,
-    /// The flush latency of a healthy disk.
-    flush_latency_ns: u64,
+    faults: ActiveFaults,
     /// The replicas that apply nothing, each with the time of its first message without a reply.
     stuck: LiteMap<(NodeId, ShardId), Option<Time>>,
-    /// The nodes that do not run, or whose disks are stuck or slow. A node can have several faults at once.
-    sick: BTreeSet<(NodeId, Sickness)>,
     /// Whether each replica leads.
     leads: LiteMap<(NodeId, ShardId), bool>,
-}
-
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-enum Sickness {
-    Stopped,
-    Held,
-    Full,
-    Slow,
 }
 
 impl StuckReplicaAnswers {
     pub(crate) fn new(options: &Options) -> Self {
         let bound = Duration::from_millis(options.election_timeout_ms.1) * ELECTION_TIMEOUTS;
-        let stuck = Default::default();
-        let sick = Default::default();
-        Self {
-            bound,
-            flush_latency_ns: options.flush_latency_ns,
-            stuck,
-            sick,
-            leads: LiteMap::new(),
-        }
+        let faults = ActiveFaults::new(options.flush_latency_ns);
+        Self { bound, faults, stuck: LiteMap::new(), leads: LiteMap::new() }
     }
 
-    /// Records that a node has recovered or become sick. Either way, replies may take longer.
-    fn set_sick(&mut self, node: NodeId, sickness: Sickness, is_sick: bool) {
-        if is_sick {
-            self.sick.insert((node, sickness));
-        } else {
-            self.sick.remove(&(node, sickness));
+    /// Follows the replicas that get stuck or recover, and forgets the messages of those whose node cannot answer.
+    fn note_faults(&mut self, event: &Event) {
+        let has_changed = self.faults.note(event);
+        let Some(node) = event.kind.node().filter(|_| has_changed) else { return };
+        if let Some(shard) = event.kind.shard() {
+            self.stuck.insert((node, shard), None);
         }
-        let on_node = self.stuck.iter_mut().filter(|((of, _), _)| *of == node);
-        on_node.for_each(|(_, since)| *since = None);
+        let health = |(node, shard): &(NodeId, ShardId)| self.faults.replica_health(*node, *shard);
+        self.stuck.retain(|at, _| health(at).has(Effect::StopsApply));
+        for (at, since) in &mut self.stuck {
+            since.take_if(|_| !health(at).can_store_promptly());
+        }
     }
 
     /// Checks a message to a replica.
     fn check_delivery(&mut self, at: (NodeId, ShardId), now: Time) -> Result<(), String> {
-        let is_healthy = || self.sick.iter().all(|(node, _)| *node != at.0);
+        let is_healthy = || self.faults.health(at.0).can_store_promptly();
         let Some(since) = self.stuck.get_mut(&at).filter(|_| is_healthy()) else {
             return Ok(());
         };
@@ -128,24 +113,7 @@ impl Property for StuckReplicaAnswers {
                     *compared += u64::from(since.take().is_some());
                 }
             }
-            E::ApplyHeld { node, shard, .. } => _ = self.stuck.insert((node, shard), None),
-            E::ApplyReleased { node, shard, .. }
-            | E::ReplicaStarted { node, shard, .. }
-            | E::ReplicaDestroyed { node, shard, .. } => _ = self.stuck.remove(&(node, shard)),
-            // A crash ends the fault, and the node checks its disk before its replicas answer again.
-            E::NodeCrashed { node, .. } => self.stuck.retain(|(at, _), _| *at != node),
-            E::NodePaused { node } => self.set_sick(node, Sickness::Stopped, true),
-            E::NodeStarted { node, .. } | E::NodeResumed { node } => {
-                self.set_sick(node, Sickness::Stopped, false);
-            }
-            E::DiskHeld { node } => self.set_sick(node, Sickness::Held, true),
-            E::DiskReleased { node } => self.set_sick(node, Sickness::Held, false),
-            E::DiskFilled { node } => self.set_sick(node, Sickness::Full, true),
-            E::DiskFreed { node } => self.set_sick(node, Sickness::Full, false),
-            E::DiskSlowed { node, flush_latency_ns } => {
-                self.set_sick(node, Sickness::Slow, flush_latency_ns > self.flush_latency_ns);
-            }
-            _ => {}
+            _ => self.note_faults(event),
         }
         Ok(())
     }

@@ -2,13 +2,13 @@
 //!
 //! Events report a replica's creation and destruction when the rows are written, not when they are
 //! durable. A write waits at most for the flush in progress and its own flush, and for as long as
-//! its node is paused or its disk is held or full. After that it is durable. Used by `S9`, `S10`
-//! and `S11`.
+//! a fault keeps its node from storing. After that it is durable. Used by `S9`, `S10` and `S11`.
 
 use std::time::Duration;
 
 use litemap::LiteMap;
 
+use crate::fault::ActiveFaults;
 use crate::options::Options;
 use shardscope_core::event::{Event, EventKind};
 use shardscope_core::id::NodeId;
@@ -18,6 +18,7 @@ use shardscope_core::runtime::Time;
 pub(super) struct UnflushedWrites<T> {
     /// The initial flush latency.
     flush: Duration,
+    faults: ActiveFaults,
     nodes: LiteMap<NodeId, Recent<T>>,
 }
 
@@ -25,16 +26,15 @@ struct Recent<T> {
     /// The longest flush latency so far: a slow flush may still be in progress when the disk gets
     /// faster.
     flush: Duration,
-    paused: bool,
-    held: bool,
-    full: bool,
+    can_store: bool,
     /// The writes, each with the time until which a crash may undo it.
     written: Vec<(T, Time)>,
 }
 
 impl<T> UnflushedWrites<T> {
     pub(super) fn new(options: &Options) -> Self {
-        Self { flush: Duration::from_nanos(options.flush_latency_ns), nodes: LiteMap::new() }
+        let flush = Duration::from_nanos(options.flush_latency_ns);
+        Self { flush, faults: ActiveFaults::default(), nodes: LiteMap::new() }
     }
 
     /// Records a write on `node`, and forgets those that are durable by now.
@@ -45,35 +45,35 @@ impl<T> UnflushedWrites<T> {
         recent.written.push((what, until));
     }
 
-    /// Tracks pauses, disk faults and crashes. Returns the writes that a crash may have undone.
+    /// Tracks faults. Returns the writes that a crash may have undone.
     pub(super) fn on_event(&mut self, event: &Event) -> Vec<T> {
         let now = event.time;
+        let mut undone = Vec::new();
         match event.kind {
-            EventKind::NodePaused { node } => self.node(node).change(now, |r| r.paused = true),
-            EventKind::NodeResumed { node } => self.node(node).change(now, |r| r.paused = false),
-            EventKind::DiskHeld { node } => self.node(node).change(now, |r| r.held = true),
-            EventKind::DiskReleased { node } => self.node(node).change(now, |r| r.held = false),
-            EventKind::DiskFilled { node } => self.node(node).change(now, |r| r.full = true),
-            EventKind::DiskFreed { node } => self.node(node).change(now, |r| r.full = false),
             EventKind::DiskSlowed { node, flush_latency_ns } => {
                 let flush = Duration::from_nanos(flush_latency_ns);
                 self.node(node).change(now, |r| r.flush = r.flush.max(flush));
             }
             EventKind::NodeCrashed { node, .. } => {
-                let recent = self.node(node);
-                recent.paused = false;
-                let written = std::mem::take(&mut recent.written).into_iter();
-                return written.filter(|(_, until)| *until >= now).map(|(what, _)| what).collect();
+                let written = self.node(node).written.drain(..);
+                undone.extend(written.filter(|(_, until)| *until >= now).map(|(what, _)| what));
             }
             _ => {}
         }
-        Vec::new()
+        if self.faults.note(event)
+            && let Some(node) = event.kind.node()
+        {
+            let can_store = self.faults.health(node).can_store();
+            if self.node(node).can_store != can_store {
+                self.node(node).change(now, |r| r.can_store = can_store);
+            }
+        }
+        undone
     }
 
     fn node(&mut self, node: NodeId) -> &mut Recent<T> {
         let flush = self.flush;
-        let (paused, held, full) = (false, false, false);
-        let fresh = || Recent { flush, paused, held, full, written: Vec::new() };
+        let fresh = || Recent { flush, can_store: true, written: Vec::new() };
         self.nodes.entry(node).or_insert_with(fresh)
     }
 }
@@ -81,7 +81,7 @@ impl<T> UnflushedWrites<T> {
 impl<T> Recent<T> {
     /// The latest time at which a write made now becomes durable.
     fn durable_at(&self, now: Time) -> Time {
-        if self.paused || self.held || self.full { Time::MAX } else { now + self.flush * 2 }
+        if self.can_store { now + self.flush * 2 } else { Time::MAX }
     }
 
     /// Applies a change of the node or its disk, which also affects the writes that are not durable

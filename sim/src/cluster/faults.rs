@@ -11,6 +11,7 @@ use shardscope_core::event::{EventKind, Origin, Role};
 use shardscope_core::id::{NodeId, ShardId};
 use shardscope_core::node::{FaultError, Node, NodeStatus};
 use shardscope_core::traffic::Endpoint;
+use shardscope_engine::link_commands;
 
 /// Refuses a command that does not fit the current state.
 pub(super) fn not_now(text: String) -> Result<(), CommandError> {
@@ -19,6 +20,7 @@ pub(super) fn not_now(text: String) -> Result<(), CommandError> {
 
 impl Cluster {
     /// Begins or ends a fault. The network handles faults of links and messages.
+    #[expect(clippy::too_many_lines, reason = "it names every command")]
     pub(super) fn inject(&self, command: &Command) -> Result<(), CommandError> {
         match *command {
             Command::Elect { node, shard }
@@ -62,14 +64,45 @@ impl Cluster {
             }
             Command::CrashPlacement => self.crash_placement(),
             Command::RestartPlacement => self.restart_placement(),
-            _ => {
-                let done = shardscope_engine::link_commands::carry_out(
-                    &self.wire,
-                    self.options.nodes,
-                    command,
-                );
-                done.unwrap_or_else(|| Err(CommandError::not_here()))
+            Command::Isolate { .. }
+            | Command::Separate { .. }
+            | Command::Cut(_)
+            | Command::Hold(_)
+            | Command::Release(_)
+            | Command::HealLink(_)
+            | Command::SlowLink { .. }
+            | Command::LossyLink { .. }
+            | Command::CutOff { .. }
+            | Command::Reconnect { .. }
+            | Command::Heal
+            | Command::HealNode { .. }
+            | Command::DropMessage { .. }
+            | Command::DelayMessage { .. }
+            | Command::DuplicateMessage { .. }
+            | Command::ReleaseMessage { .. } => {
+                link_commands::carry_out(&self.wire, self.options.nodes, command)
+                    .unwrap_or_else(|| Err(CommandError::not_here()))
             }
+            // These are no faults. With a wildcard, a new fault would compile without any effect.
+            Command::Drain { .. }
+            | Command::Undrain { .. }
+            | Command::Split { .. }
+            | Command::Merge { .. }
+            | Command::Move { .. }
+            | Command::TransferLeader { .. }
+            | Command::Write { .. }
+            | Command::Read { .. }
+            | Command::Delete { .. }
+            | Command::CompareAndSet { .. }
+            | Command::Scan { .. }
+            | Command::Client { .. }
+            | Command::Load { .. }
+            | Command::Phase { .. }
+            | Command::NextPhase
+            | Command::Luck { .. }
+            | Command::Title { .. }
+            | Command::Say { .. }
+            | Command::Mark => Err(CommandError::not_here()),
         }
     }
 

@@ -16,13 +16,14 @@ mod wrong_disks;
 pub use command_results::CommandResult;
 pub(crate) use wrong_disks::copy_of;
 
-use std::cell::{Cell, RefCell};
+use std::cell::{Cell, Ref, RefCell};
 use std::rc::Rc;
 use std::time::Duration;
 
 use crate::command::Command;
 use crate::error::{CommandError, Error};
-use crate::medium::{SimulatedMedium, Stall};
+use crate::fault::ActiveFaults;
+use crate::medium::SimulatedMedium;
 use crate::options::Options;
 use connections::Connections;
 use shardscope_core::client::{Client, ClientTask};
@@ -68,6 +69,9 @@ pub(crate) struct Cluster {
     disks: wrong_disks::Disks,
     connections: Rc<Connections>,
     pub(crate) operator: operator::Operator,
+    /// The active faults, up to the event with the number `faults_seen`.
+    faults: RefCell<ActiveFaults>,
+    faults_seen: Cell<u64>,
     /// The faults of replicas whose nodes are still starting.
     postponed_faults: RefCell<Vec<(NodeId, Command)>>,
 }
@@ -139,6 +143,8 @@ impl Cluster {
                 disks: wrong_disks::Disks::new(disk),
                 connections,
                 operator: Default::default(),
+                faults: RefCell::new(ActiveFaults::new(options.flush_latency_ns)),
+                faults_seen: Cell::new(0),
                 postponed_faults: RefCell::default(),
             }
         }))
@@ -192,9 +198,19 @@ impl Cluster {
         &self.media[usize::from(node.id().0) - 1]
     }
 
-    /// Whether a node runs and its disk can flush.
-    pub(crate) fn can_flush(&self, node: &Node) -> bool {
-        node.status() == NodeStatus::Up && self.medium(node).stall() == Stall::default()
+    /// The active faults.
+    pub(crate) fn faults(&self) -> Ref<'_, ActiveFaults> {
+        self.follow_faults();
+        self.faults.borrow()
+    }
+
+    /// Reads the faults among the new events. The trace drops old events, so this must be called after each step.
+    pub(crate) fn follow_faults(&self) {
+        let seen = self.faults_seen.replace(self.trace.seq());
+        if seen < self.trace.seq() {
+            let mut faults = self.faults.borrow_mut();
+            self.trace.for_each_since(seen, |event| _ = faults.note(event));
+        }
     }
 
     pub(crate) fn node(&self, id: NodeId) -> Result<&Node, CommandError> {
@@ -304,8 +320,8 @@ impl Cluster {
     pub(crate) fn can_replicate(&self, shard: ShardId, from: NodeId, to: NodeId) -> bool {
         let entries = Traffic::between(from, to).of_shard(shard).of_kind(MessageKind::Append);
         self.wire.passes(&entries)
-            && self.node(to).is_ok_and(|node| self.can_flush(node))
-            && self.running_replica(to, shard).is_some_and(|replica| !replica.is_apply_held)
+            && self.faults().replica_health(to, shard).can_apply()
+            && self.running_replica(to, shard).is_some()
     }
 
     /// How many nodes a leader can give its entries to, including its own.

@@ -5,6 +5,7 @@ use super::cue::find;
 use super::digest_of;
 use crate::command::Command;
 use crate::error::ScriptError;
+use crate::fault::Fault;
 use crate::script::Script;
 use shardscope_core::order::Order as _;
 
@@ -15,16 +16,11 @@ const BULLETS: [&str; 6] = ["-", "*", "+", "–", "—", "•"];
 /// No sentence begins with these words in lower case, so below a claim they continue it.
 const CLAIM_WORDS: [&str; 10] =
     ["if", "and", "or", "not", "then", "of", "on", "can", "be", "after"];
-/// Commands that count as one tool, because each ends or extends the first.
-const TOOLS: [&[&str]; 9] = [
+/// Commands that count as one tool, because each ends or extends the first. So do the two commands of a fault.
+const TOOLS: [&[&str]; 4] = [
     &["wall", "separate", "isolate", "heal", "heal_node", "heal_link"],
-    &["crash", "restart"],
-    &["pause", "resume"],
     &["cut", "heal_link"],
     &["hold", "release"],
-    &["hold_disk", "release_disk"],
-    &["hold_apply", "release_apply"],
-    &["cut_off", "reconnect"],
     &["drain", "undrain"],
 ];
 /// These would change the task itself, so a goal allows them only by name.
@@ -193,6 +189,14 @@ fn tools(text: &str) -> Result<Vec<&'static str>, String> {
                     "\"{name}\" is no tool: write wall, or a command such as crash, elect or write"
                 )
             })?),
+        }
+    }
+    let rows = Fault::all_at(Default::default(), Default::default()).map(|fault| fault.row());
+    for (inject, repair) in rows.filter_map(|row| row.inject.zip(row.repair)) {
+        let (inject, repair) = (inject.command.name(), repair.command.name());
+        if let Some(at) = all.iter().position(|it| *it == inject).filter(|_| !all.contains(&repair))
+        {
+            all.insert(at + 1, repair);
         }
     }
     Ok(all)

@@ -11,14 +11,13 @@ use litemap::LiteMap;
 
 use super::expected_changes::ExpectedChanges;
 use crate::cluster::Cluster;
+use crate::fault::Effect;
 use shardscope_core::event::{Event, EventKind};
 use shardscope_core::id::NodeId;
 use shardscope_core::node::{Node, NodeStatus, status};
 use shardscope_core::order::inserted;
 use shardscope_core::probe::{ClusterState, Fact, ShardFact};
-use shardscope_core::replica::ReplicaStatus;
 use shardscope_core::runtime::Time;
-use shardscope_core::traffic::ExternalPeer;
 
 const INTERVAL: Duration = Duration::from_millis(500);
 /// The interval while all nodes run and placement has nothing to do.
@@ -70,10 +69,10 @@ impl StateReporter {
     fn read(&mut self, cluster: &Cluster, at: Time) -> ClusterState {
         let replicas = cluster.replicas();
         let shards = status::shards(replicas.iter().filter_map(|r| r.descriptor.clone()));
-        let healthy = healthy_nodes(cluster, &replicas);
+        let healthy = healthy_nodes(cluster);
         let is_down = |node: &&Node| {
-            let reaches_placement = cluster.wire.is_connected(node.id(), ExternalPeer::Placement);
-            node.status() != NodeStatus::Up || !reaches_placement
+            let health = cluster.faults().health(node.id());
+            health.has(Effect::StopsTasks) || health.has(Effect::BlocksPlacement)
         };
         let down = cluster.nodes.iter().filter(is_down);
         let nodes = cluster.nodes.iter().map(Node::id);
@@ -125,19 +124,9 @@ fn is_quiet(cluster: &Cluster) -> bool {
     cluster.placement.is_idle() && !acts_by_itself && cluster.nodes.iter().all(runs)
 }
 
-fn healthy_nodes(cluster: &Cluster, replicas: &[ReplicaStatus]) -> BTreeSet<NodeId> {
-    let works = |node: &&Node| {
-        let is_fast =
-            || cluster.medium(node).latency().as_nanos() <= cluster.options.flush_latency_ns.into();
-        let is_reached = |by| cluster.wire.is_connected(node.id(), by);
-        let applies = || !replicas.iter().any(|r| r.address.node == node.id() && r.is_apply_held);
-        cluster.can_flush(node)
-            && node.halted().is_none()
-            && is_fast()
-            && is_reached(ExternalPeer::Clients)
-            && is_reached(ExternalPeer::Placement)
-            && applies()
-    };
+fn healthy_nodes(cluster: &Cluster) -> BTreeSet<NodeId> {
+    let works =
+        |node: &&Node| cluster.faults().health(node.id()).is_healthy() && node.halted().is_none();
     let mut healthy: BTreeSet<NodeId> = inserted(cluster.nodes.iter().filter(works).map(Node::id));
     // If two nodes do not reach each other, the one that reaches fewer nodes counts as sick.
     let is_linked = |one: NodeId, other: NodeId| {

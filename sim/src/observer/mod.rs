@@ -73,6 +73,7 @@ impl Observer {
 
     /// Reads the events since the last call, and passes each of them to `each`.
     pub(crate) fn observe(&mut self, cluster: &Cluster, mut each: impl FnMut(&Event)) {
+        cluster.follow_faults();
         self.state.expected.add_accepted(cluster);
         cluster.trace.for_each_since(self.seen, |event| {
             cluster.note_result(&event.kind);

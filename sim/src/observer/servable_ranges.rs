@@ -25,7 +25,7 @@ use shardscope_core::node::status::shards;
 use shardscope_core::raft::state::has_quorum;
 use shardscope_core::raft::types::LogId;
 use shardscope_core::replica::ReplicaStatus;
-use shardscope_core::traffic::{Endpoint, ExternalPeer, MessageKind};
+use shardscope_core::traffic::{Endpoint, MessageKind};
 
 /// How many delayed messages are remembered.
 const DELAYED_MAX: usize = 1 << 10;
@@ -99,7 +99,7 @@ impl ServableRanges {
             _ => {}
         }
         if let Some(fault) = Fault::of(&event.kind) {
-            let hit = self.leaders.iter().filter(|(_, node)| fault.is_at(node.0));
+            let hit = self.leaders.iter().filter(|(_, node)| fault.is_at(**node));
             self.disturbed.extend(hit.map(|(shard, _)| *shard));
         }
         if let Some(shard) = only_shard_affected(&event.kind) {
@@ -244,8 +244,7 @@ impl<'a> Healthy<'a> {
     fn check(cluster: &Cluster, status: &'a ReplicaStatus) -> Option<Self> {
         let is_initialized = status.raft.is_some() && status.descriptor.is_some();
         let node = cluster.node(status.address.node).ok().filter(|_| is_initialized)?;
-        let is_healthy = cluster.can_flush(node)
-            && cluster.wire.is_connected(node.id(), ExternalPeer::Clients)
+        let is_healthy = cluster.faults().health(node.id()).can_serve()
             && !node.has_stuck_snapshot(status.address.shard);
         is_healthy.then(|| Self {
             status,

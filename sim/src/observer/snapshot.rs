@@ -97,12 +97,8 @@ fn node_view(node: &Node, cluster: &Cluster) -> NodeView {
         node::NodeStatus::Paused => NodeStatus::Paused,
         node::NodeStatus::Down => NodeStatus::Down,
     };
-    let medium = cluster.medium(node);
     let view = NodeView {
-        no_placement: !cluster.wire.is_connected(id, ExternalPeer::Placement),
-        flush_latency_ns: nanos(medium.latency()),
-        disk_held: medium.stall().held,
-        disk_full: medium.stall().full,
+        flush_latency_ns: nanos(cluster.medium(node).latency()),
         ops_per_second: if cluster.is_up(id) { node.operations_per_second() } else { 0 },
         queued: u32::try_from(node.queued()).unwrap_or(u32::MAX),
         ..NodeView::new(id, status, node.starts())

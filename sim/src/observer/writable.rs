@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use super::ClusterHistory;
 use crate::cluster::Cluster;
-use crate::view::{Fault, Interruption};
+use crate::view::{Effect, Interruption};
 use shardscope_core::runtime::Time;
 
 /// `None` while slow or lossy links leave it open: roles and cuts say nothing against a leader, but it has not heard from a
@@ -17,8 +17,7 @@ pub(crate) fn is_writable(cluster: &Cluster, history: &ClusterHistory) -> Option
         return Some(false);
     }
     let faults = history.outages.incidents(now).into_iter();
-    let degraded =
-        faults.filter(|it| it.ended_ns.is_none() && matches!(it.fault, Fault::SlowLink { .. }));
+    let degraded = faults.filter(|it| it.ended_ns.is_none() && it.fault.has(Effect::SlowsLinks));
     let Some(since_ns) = degraded.map(|it| it.at_ns).max() else { return Some(true) };
     let lease = Duration::from_millis(cluster.options.election_timeout_ms.1);
     let limit = now.since(Time::from_nanos(since_ns)).min(lease);

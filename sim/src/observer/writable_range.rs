@@ -20,7 +20,7 @@ pub(super) fn writable_range(cluster: &Cluster, node: NodeId, shard: ShardId) ->
     };
     // An uninitialized replica votes, but stores no entries.
     let takes = |n: &Node, replica| {
-        cluster.can_flush(n)
+        cluster.faults().health(n.id()).can_store()
             && n.may_hold(replica)
             && rows::is_initialized(n.disk(), replica)
             && !n.has_stuck_snapshot(shard)

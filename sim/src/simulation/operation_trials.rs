@@ -4,7 +4,7 @@ use super::Simulation;
 use super::futures::{Futures, Outcome};
 use crate::lesson::Finding;
 use crate::observer::is_writable;
-use crate::view::{Fault, Interruption};
+use crate::view::{Effect, Interruption};
 use shardscope_core::id::NodeId;
 use shardscope_runtime::time_text::span;
 
@@ -36,7 +36,7 @@ impl Futures<'_> {
     pub(super) fn health(&mut self) -> Finding {
         let incidents = self.now.view_with(false).incidents;
         if let Some(fault) = incidents.iter().find(|it| it.ended_ns.is_none()) {
-            let text = match fault.node.filter(|_| matches!(fault.fault, Fault::Crash { .. })) {
+            let text = match fault.node.filter(|_| fault.fault.has(Effect::EndsProcess)) {
                 Some(node) => format!("n{node} is down."),
                 None => format!("A fault is still active: {}.", fault.text),
             };

@@ -5,6 +5,7 @@ use serde::Serialize;
 use super::Wordings;
 use super::entries::request_number;
 use crate::checker::display_value;
+use crate::fault::Effect;
 use crate::run_history::{StaleRead, written_value};
 use crate::view::{OUTAGE_MIN_NS, View};
 use shardscope_core::event::OperationOutcome;
@@ -155,8 +156,12 @@ impl ClientHistory {
 }
 
 fn reach(view: &View) -> Wordings {
-    let reached: Vec<_> =
-        view.nodes.iter().filter(|it| !it.no_clients).map(|it| it.name.clone()).collect();
+    let reached: Vec<_> = view
+        .nodes
+        .iter()
+        .filter(|it| !view.health(it.id).has(Effect::BlocksClients))
+        .map(|it| it.name.clone())
+        .collect();
     match reached.len() {
         0 => vec!["reaches no node".into(), "cut off".into()],
         count if count == view.nodes.len() => Vec::new(),

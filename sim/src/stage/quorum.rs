@@ -4,7 +4,7 @@ use serde::Serialize;
 
 use super::entries::log_of;
 use super::{Source, Subject};
-use crate::view::{ReplicaView, RoleView};
+use crate::view::{Effect, ReplicaView, RoleView};
 use shardscope_core::id::{NodeId, ReplicaId, ShardId};
 use shardscope_core::majority::majority_of;
 use shardscope_core::raft::types::{Entry, EntryPayload, Membership};
@@ -143,10 +143,8 @@ impl Source<'_> {
     }
 
     fn works(&self, replica: &ReplicaView) -> bool {
-        let node = &self.view.nodes[usize::from(replica.node) - 1];
-        replica.range.is_some()
-            && node.is_up()
-            && !(node.isolated || node.disk_full || node.disk_held)
+        let health = self.view.health(replica.node);
+        replica.range.is_some() && health.can_store() && !health.has(Effect::Isolates)
     }
 }
 

@@ -37,11 +37,7 @@ fn every_command_lists_the_nodes_of_its_example() {
         let named: Vec<u16> =
             words.filter_map(|word| word.strip_prefix('n')?.parse().ok()).collect();
         let listed: Vec<u16> = command_of(line.example).nodes().iter().map(|node| node.0).collect();
-        assert_eq!(
-            listed, named,
-            "add `{}` to `Command::node_mut` or `Command::nodes`",
-            line.example
-        );
+        assert_eq!(listed, named, "add `{}` to `Command::nodes`", line.example);
     }
 }
 

@@ -3,6 +3,7 @@
 
 mod links;
 mod nodes;
+mod table;
 
 use shardscope_sim::view::{MessageView, NodeView, ReplicaView};
 use shardscope_sim::{

@@ -93,7 +93,7 @@ fn a_write_succeeds_only_if_a_quorum_has_flushed_it() {
         world.submit(stall(N2));
         world.advance_ms(10);
         assert_eq!(world.operations_in_ms(400), 0);
-        assert!(world.node(N2).disk_held || world.node(N2).disk_full);
+        assert!(!world.sim.view().health(N2.0).can_store());
         world.submit(end(N2));
         assert!(world.operations_in_ms(2_000) > 10);
         world.submit(end(N3));

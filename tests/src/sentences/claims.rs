@@ -58,11 +58,18 @@ impl Claims<'_> {
             };
             let name = &node.name;
             self.expect(node.status == status, || format!("{name} is {:?}", node.status));
-            self.expect(node.disk_full == facts.has_full_disk, || format!("{name}'s disk is full"));
-            self.expect(node.disk_held == facts.has_stuck_disk, || {
-                format!("{name}'s disk is stuck")
-            });
-            self.expect(node.no_clients == facts.is_hidden, || format!("no client reaches {name}"));
+            let id = node.id;
+            let disk = |state| Fault::Disk { node: id, state };
+            for (fault, is_active) in [
+                (Fault::Crash { node: id }, facts.is_down),
+                (Fault::Pause { node: id }, status == NodeStatus::Paused),
+                (disk(DiskFault::Full), facts.has_full_disk),
+                (disk(DiskFault::Stuck), facts.has_stuck_disk),
+                (Fault::NoClients { node: id }, facts.is_hidden),
+            ] {
+                let is_listed = self.view.faults.iter().any(|it| it.fault == fault);
+                self.expect(is_listed == is_active, || format!("{fault:?} is listed: {is_listed}"));
+            }
             let is_cut_off = self.ledger.is_cut_off(node.id);
             self.expect(node.isolated == is_cut_off, || format!("{name} is cut off"));
             let serves = node.ops_per_second > 0 && node.status == NodeStatus::Down;

@@ -7,32 +7,40 @@ use super::ending::SLOW_STORAGE_NS;
 use super::rng::SwarmRng;
 use super::targets::Targets;
 
-/// A kind of fault.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-#[allow(missing_docs, reason = "each fault has the name of the command that starts it")]
-pub enum FaultKind {
-    Crash,
-    Pause,
-    Isolate,
-    Separate,
-    Cut,
-    Hold,
-    SlowLink,
-    LossyLink,
-    DropMessage,
-    DelayMessage,
-    DuplicateMessage,
-    Elect,
-    HoldApply,
-    SlowDisk,
-    HoldDisk,
-    FillDisk,
-    LoseDisk,
-    SetClock,
-    CrashPlacement,
-    CutOff,
-    /// Not a fault: clients pause, so that shards fall asleep. Only drawn if shards can sleep.
-    PauseClients,
+/// Defines [`FaultKind`] from its variants, each with the name of the command that starts it.
+macro_rules! kinds {
+    ($($kind:ident $name:literal,)+) => {
+        /// A kind of fault.
+        #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+        #[allow(missing_docs, reason = "each fault has the name of the command that starts it")]
+        pub enum FaultKind {
+            $($kind,)+
+            /// Not a fault: clients pause, so that shards fall asleep. Only drawn if shards can sleep.
+            PauseClients,
+        }
+
+        impl FaultKind {
+            /// All kinds of faults.
+            pub(crate) const ALL: [Self; [$($name),+].len()] = [$(Self::$kind),+];
+
+            /// The name of the command that starts the fault.
+            #[must_use]
+            pub fn name(self) -> &'static str {
+                match self {
+                    $(Self::$kind => $name,)+
+                    Self::PauseClients => "load",
+                }
+            }
+        }
+    };
+}
+
+kinds! {
+    Crash "crash", Pause "pause", Isolate "isolate", Separate "separate", Cut "cut", Hold "hold",
+    SlowLink "slow_link", LossyLink "lossy_link", DropMessage "drop_message", DelayMessage "delay_message",
+    DuplicateMessage "duplicate_message", Elect "elect", HoldApply "hold_apply", SlowDisk "slow_disk",
+    HoldDisk "hold_disk", FillDisk "fill_disk", LoseDisk "lose_disk", SetClock "set_clock",
+    CrashPlacement "crash_placement", CutOff "cut_off",
 }
 
 /// Limits of the clock faults.
@@ -51,58 +59,6 @@ pub(super) const REPLICA_MESSAGES: [MessageKind; 7] = [
 ];
 
 impl FaultKind {
-    /// All kinds of faults.
-    pub(crate) const ALL: [Self; 20] = [
-        Self::Crash,
-        Self::Pause,
-        Self::Isolate,
-        Self::Separate,
-        Self::Cut,
-        Self::Hold,
-        Self::SlowLink,
-        Self::LossyLink,
-        Self::DropMessage,
-        Self::DelayMessage,
-        Self::DuplicateMessage,
-        Self::Elect,
-        Self::HoldApply,
-        Self::SlowDisk,
-        Self::HoldDisk,
-        Self::FillDisk,
-        Self::LoseDisk,
-        Self::SetClock,
-        Self::CrashPlacement,
-        Self::CutOff,
-    ];
-
-    /// The name of the command that starts the fault.
-    #[must_use]
-    pub fn name(self) -> &'static str {
-        match self {
-            Self::Crash => "crash",
-            Self::Pause => "pause",
-            Self::Isolate => "isolate",
-            Self::Separate => "separate",
-            Self::Cut => "cut",
-            Self::Hold => "hold",
-            Self::SlowLink => "slow_link",
-            Self::LossyLink => "lossy_link",
-            Self::DropMessage => "drop_message",
-            Self::DelayMessage => "delay_message",
-            Self::DuplicateMessage => "duplicate_message",
-            Self::Elect => "elect",
-            Self::HoldApply => "hold_apply",
-            Self::SlowDisk => "slow_disk",
-            Self::HoldDisk => "hold_disk",
-            Self::FillDisk => "fill_disk",
-            Self::LoseDisk => "lose_disk",
-            Self::SetClock => "set_clock",
-            Self::CrashPlacement => "crash_placement",
-            Self::CutOff => "cut_off",
-            Self::PauseClients => "load",
-        }
-    }
-
     /// Draws a fault of this kind; `None` if it has no possible target.
     pub(super) fn draw(self, targets: &mut Targets<'_>, options: &Options) -> Option<Action> {
         let node = targets.node();

@@ -52,6 +52,7 @@ impl Filmed for Replay<'_> {
         };
         view.incidents =
             self.faults.iter().take_while(|fault| fault.at_ns <= now).map(so_far).collect();
+        view.set_faults(self.cluster.lasting());
         view.captions = vec![headline(self.analysis, now, self.cluster.leader())];
         view.explanations.clear();
         let lengths = self.shown_interruptions().into_iter().map(|one| one.lasted_ns(now));

@@ -110,8 +110,6 @@ impl Group {
             // If a node's id differs from its number, its name shows both.
             name: if *name == node.to_string() { id.to_string() } else { format!("{id} {name}") },
             flush_latency_ns: nanos(state.stores.disk.latency.get()),
-            disk_held: state.stores.disk.is_held(),
-            disk_full: state.is_disk_full.get(),
             ..NodeView::new(id, status, state.starts.get())
         };
         view.simulated(&self.0.wire, self.runtime(), self.setup().node_count())

@@ -2,7 +2,7 @@
 //! simulation.
 //!
 //! Commands are plain data. `cluster` carries them out, and a recording stores them with their
-//! times. This file declares each command, its example and the command that ends it.
+//! times. This file declares each command and its example.
 
 mod json;
 mod label;
@@ -25,6 +25,7 @@ use crate::traffic::{ExternalPeer, Traffic};
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
 #[cfg_attr(feature = "types", derive(ts_rs::TS), ts(tag = "type", rename_all = "snake_case"))]
 #[serde(remote = "Self")]
+#[allow(missing_docs, reason = "the names of most fields say what they hold")]
 pub enum Command {
     /// Run the next of the four phases.
     NextPhase,
@@ -34,30 +35,15 @@ pub enum Command {
         phase: u8,
     },
     /// Crash a node. It loses everything that its disk has not flushed.
-    Crash {
-        /// Which node.
-        node: NodeId,
-    },
+    Crash { node: NodeId },
     /// Restart a crashed node from its disk.
-    Restart {
-        /// Which node.
-        node: NodeId,
-    },
+    Restart { node: NodeId },
     /// Pause a node. It keeps its memory.
-    Pause {
-        /// Which node.
-        node: NodeId,
-    },
+    Pause { node: NodeId },
     /// Let a paused node continue.
-    Resume {
-        /// Which node.
-        node: NodeId,
-    },
+    Resume { node: NodeId },
     /// Cut all links between a node and the other nodes.
-    Isolate {
-        /// Which node.
-        node: NodeId,
-    },
+    Isolate { node: NodeId },
     /// Partition the network: cut every link between two nodes that have no group in common. A node
     /// in two groups is a bridge. Nodes in no group form another group.
     Separate {
@@ -76,18 +62,14 @@ pub enum Command {
     HealLink(Traffic),
     /// Delay all later messages on a link; 0 removes the delay.
     SlowLink {
-        /// From which node.
         from: NodeId,
-        /// To which node.
         to: NodeId,
         /// The delay, at most [`DELAY_MAX_NS`](Self::DELAY_MAX_NS).
         by_ns: u64,
     },
     /// Make a link lose, duplicate and reorder later messages; zeros remove the fault.
     LossyLink {
-        /// From which node.
         from: NodeId,
-        /// To which node.
         to: NodeId,
         /// Share of messages that are lost.
         loss_permille: u16,
@@ -99,14 +81,12 @@ pub enum Command {
     },
     /// Cut a node off from all clients or from placement. Other nodes still reach it.
     CutOff {
-        /// Which node.
         node: NodeId,
         /// Clients or placement.
         from: ExternalPeer,
     },
     /// Undo [`CutOff`](Self::CutOff).
     Reconnect {
-        /// Which node.
         node: NodeId,
         /// Clients or placement.
         to: ExternalPeer,
@@ -114,98 +94,53 @@ pub enum Command {
     /// Remove the faults of all links.
     Heal,
     /// Remove the faults of all links between a node and the other nodes.
-    HealNode {
-        /// Which node.
-        node: NodeId,
-    },
+    HealNode { node: NodeId },
     /// Drop a message in flight.
-    DropMessage {
-        /// Which message.
-        id: u64,
-    },
+    DropMessage { id: u64 },
     /// Delay a message in flight. Others can overtake it.
     DelayMessage {
-        /// Which message.
         id: u64,
         /// The delay, at most [`DELAY_MAX_NS`](Self::DELAY_MAX_NS).
         by_ns: u64,
     },
     /// Duplicate a message in flight.
-    DuplicateMessage {
-        /// Which message.
-        id: u64,
-    },
+    DuplicateMessage { id: u64 },
     /// Release a single message that is held or delayed.
-    ReleaseMessage {
-        /// Which message.
-        id: u64,
-    },
+    ReleaseMessage { id: u64 },
     /// Make a voter campaign in the next term now, as if its election timeout had fired. It skips
     /// the pre-vote.
-    Elect {
-        /// Of which shard.
-        shard: ShardId,
-        /// On which node.
-        node: NodeId,
-    },
+    Elect { shard: ShardId, node: NodeId },
     /// Hold the election timers of all nodes: no replica campaigns because of a timeout. [`Elect`](Self::Elect) still
     /// works.
     HoldTimers,
     /// Let the election timers run again. A timer that expired while it was held fires at once.
     ReleaseTimers,
     /// Stop a replica from applying entries. It still appends them. A crash of its node ends this.
-    HoldApply {
-        /// On which node.
-        node: NodeId,
-        /// Of which shard.
-        shard: ShardId,
-    },
+    HoldApply { node: NodeId, shard: ShardId },
     /// Let the replica apply entries again.
-    ReleaseApply {
-        /// On which node.
-        node: NodeId,
-        /// Of which shard.
-        shard: ShardId,
-    },
+    ReleaseApply { node: NodeId, shard: ShardId },
     /// Set how long a disk takes for each later flush. A crash does not reset it.
     SlowDisk {
-        /// On which node.
         node: NodeId,
         /// The time of a flush, at most [`DELAY_MAX_NS`](Self::DELAY_MAX_NS).
         flush_latency_ns: u64,
     },
     /// Stop a disk from flushing, including the flush in progress. A crash then finds the disk in
     /// its current state.
-    HoldDisk {
-        /// On which node.
-        node: NodeId,
-    },
+    HoldDisk { node: NodeId },
     /// Let the disk flush again.
-    ReleaseDisk {
-        /// On which node.
-        node: NodeId,
-    },
+    ReleaseDisk { node: NodeId },
     /// Fill a disk. The flush in progress still succeeds, later ones wait. (If the file system
     /// returned an error instead, the process would exit: that is a crash.)
-    FillDisk {
-        /// On which node.
-        node: NodeId,
-    },
+    FillDisk { node: NodeId },
     /// Free space on a full disk.
-    FreeDisk {
-        /// On which node.
-        node: NodeId,
-    },
+    FreeDisk { node: NodeId },
     /// Destroy a node's disk, which also crashes the node. It restarts with an empty disk and new
     /// replica ids: its old votes are lost, so it must not act under the old ids.
-    LoseDisk {
-        /// On which node.
-        node: NodeId,
-    },
+    LoseDisk { node: NodeId },
     /// Set the offset and the drift of a node's clock, compared with the simulation's clock. A
     /// running node's clock never goes back: it continues from its current value.
     SetClock {
-        /// Which node.
         node: NodeId,
         /// How far the clock is ahead, at most [`CLOCK_OFFSET_MAX_NS`](Self::CLOCK_OFFSET_MAX_NS)
         /// in either direction.
@@ -216,21 +151,14 @@ pub enum Command {
     },
     /// Split a shard.
     Split {
-        /// Which shard.
         shard: ShardId,
         /// First key of the new shard.
         key: Key,
     },
     /// Transfer the leadership of a shard to another node.
-    TransferLeader {
-        /// Which shard.
-        shard: ShardId,
-        /// To which node.
-        node: NodeId,
-    },
+    TransferLeader { shard: ShardId, node: NodeId },
     /// Move the replicas of a shard to exactly these nodes.
     Move {
-        /// Which shard.
         shard: ShardId,
         /// The nodes of the voters.
         voters: Vec<NodeId>,
@@ -243,29 +171,16 @@ pub enum Command {
     /// Restart placement from its disk. It continues the unfinished splits and moves.
     RestartPlacement,
     /// Let a [client](Self::Client) write a key.
-    Write {
-        /// Which key.
-        key: Key,
-        /// The new value.
-        value: u64,
-    },
+    Write { key: Key, value: u64 },
     /// Let a [client](Self::Client) read a key.
-    Read {
-        /// Which key.
-        key: Key,
-    },
+    Read { key: Key },
     /// Let a [client](Self::Client) delete a key.
-    Delete {
-        /// Which key.
-        key: Key,
-    },
+    Delete { key: Key },
     /// Let a [client](Self::Client) set a key if it has the expected value.
     CompareAndSet {
-        /// Which key.
         key: Key,
         /// The expected value; `None` means that the key has no value.
         expected: Option<u64>,
-        /// The new value.
         value: u64,
     },
     /// Let a [client](Self::Client) read all pairs in a range of keys, across shards.
@@ -308,38 +223,23 @@ pub enum Command {
     /// Copy the disks of all nodes and of placement. The copies replace those of an earlier backup.
     BackUp,
     /// Crash a node, and replace its disk by its copy from the last [backup](Self::BackUp).
-    RestoreDisk {
-        /// On which node.
-        node: NodeId,
-    },
+    RestoreDisk { node: NodeId },
     /// Crash placement, and replace its disk by its copy from the last [backup](Self::BackUp).
     RestorePlacement,
     /// Crash placement, and replace its disk by an empty one.
     LosePlacement,
     /// Crash a node, and flip a bit in the stored rows of one of its replicas.
     FlipBit {
-        /// On which node.
         node: NodeId,
         /// The shard of the replica.
         shard: ShardId,
     },
     /// Take a node out of service: placement moves its leaderships and replicas to other nodes.
-    Drain {
-        /// Which node.
-        node: NodeId,
-    },
+    Drain { node: NodeId },
     /// Return a node to service.
-    Undrain {
-        /// Which node.
-        node: NodeId,
-    },
+    Undrain { node: NodeId },
     /// Make a voter hold a pre-vote now. It campaigns if a majority would vote for it.
-    PreVote {
-        /// Of which shard.
-        shard: ShardId,
-        /// On which node.
-        node: NodeId,
-    },
+    PreVote { shard: ShardId, node: NodeId },
     /// Give the following requests to this client. Each client sends one request at a time.
     Client {
         /// Its number, from 1.
@@ -453,37 +353,6 @@ commands! {
 }
 
 impl Command {
-    /// The node that the command is about.
-    pub fn node_mut(&mut self) -> Option<&mut NodeId> {
-        match self {
-            Self::Crash { node }
-            | Self::Restart { node }
-            | Self::Pause { node }
-            | Self::Resume { node }
-            | Self::Isolate { node }
-            | Self::HealNode { node }
-            | Self::CutOff { node, .. }
-            | Self::Reconnect { node, .. }
-            | Self::Elect { node, .. }
-            | Self::PreVote { node, .. }
-            | Self::HoldApply { node, .. }
-            | Self::ReleaseApply { node, .. }
-            | Self::SlowDisk { node, .. }
-            | Self::HoldDisk { node }
-            | Self::ReleaseDisk { node }
-            | Self::FillDisk { node }
-            | Self::FreeDisk { node }
-            | Self::LoseDisk { node }
-            | Self::RestoreDisk { node }
-            | Self::FlipBit { node, .. }
-            | Self::SetClock { node, .. }
-            | Self::Drain { node }
-            | Self::Undrain { node }
-            | Self::TransferLeader { node, .. } => Some(node),
-            _ => None,
-        }
-    }
-
     /// The operation that the command gives to a client, and its key.
     #[doc(hidden)]
     #[must_use]
@@ -509,32 +378,8 @@ impl Command {
             Self::SlowLink { from, to, .. } | Self::LossyLink { from, to, .. } => vec![*from, *to],
             Self::Move { voters, learners, .. } => [&voters[..], learners].concat(),
             Self::Separate { groups, .. } => groups.concat(),
-            other => other.clone().node_mut().copied().into_iter().collect(),
+            other => other.node().into_iter().collect(),
         }
-    }
-
-    /// The command that ends this fault. Scripts issue it after `for 3 s`, and a replay that omits the fault omits it
-    /// too.
-    pub fn inverse(&self) -> Option<Self> {
-        Some(match *self {
-            Self::Crash { node } => Self::Restart { node },
-            Self::Pause { node } => Self::Resume { node },
-            Self::Isolate { node } => Self::HealNode { node },
-            Self::Cut(traffic) => Self::HealLink(traffic),
-            Self::Hold(traffic) => Self::Release(traffic),
-            Self::SlowLink { from, to, .. } => Self::SlowLink { from, to, by_ns: 0 },
-            Self::LossyLink { from, to, .. } => {
-                Self::LossyLink { from, to, loss_permille: 0, duplicate_permille: 0, reorder_ns: 0 }
-            }
-            Self::CutOff { node, from } => Self::Reconnect { node, to: from },
-            Self::HoldApply { node, shard } => Self::ReleaseApply { node, shard },
-            Self::HoldDisk { node } => Self::ReleaseDisk { node },
-            Self::FillDisk { node } => Self::FreeDisk { node },
-            Self::HoldTimers => Self::ReleaseTimers,
-            Self::CrashPlacement => Self::RestartPlacement,
-            Self::Drain { node } => Self::Undrain { node },
-            _ => return None,
-        })
     }
 
     /// The id of the message that the command is about.
@@ -545,54 +390,6 @@ impl Command {
             | Self::DuplicateMessage { id }
             | Self::ReleaseMessage { id } => Some(id),
             _ => None,
-        }
-    }
-
-    /// The node on which the command injects a fault.
-    pub fn harmed_node(&self) -> Option<NodeId> {
-        match self {
-            Self::SlowDisk { node, .. }
-            | Self::LoseDisk { node }
-            | Self::RestoreDisk { node }
-            | Self::FlipBit { node, .. } => Some(*node),
-            Self::Drain { .. } => None,
-            _ => self.inverse()?.node_mut().copied(),
-        }
-    }
-
-    /// Whether the command breaks a node, a link or a clock.
-    pub(crate) fn is_fault(&self) -> bool {
-        self.harmed_node().is_some()
-            || self.inverse().is_some() && !matches!(self, Self::Drain { .. })
-            || matches!(
-                self,
-                Self::Separate { .. }
-                    | Self::SetClock { .. }
-                    | Self::LosePlacement
-                    | Self::RestorePlacement
-            )
-    }
-
-    /// Whether it ends a fault.
-    #[doc(hidden)]
-    pub fn is_repair(&self) -> bool {
-        match *self {
-            Self::Restart { .. }
-            | Self::Resume { .. }
-            | Self::RestartPlacement
-            | Self::Undrain { .. }
-            | Self::HealNode { .. }
-            | Self::Release(_)
-            | Self::ReleaseTimers
-            | Self::HealLink(_)
-            | Self::Reconnect { .. }
-            | Self::Heal
-            | Self::ReleaseDisk { .. }
-            | Self::FreeDisk { .. }
-            | Self::ReleaseApply { .. }
-            | Self::SetClock { offset_ns: 0, drift_ppm: 0, .. } => true,
-            Self::SlowDisk { flush_latency_ns, .. } => flush_latency_ns <= Self::FAST_FLUSH_NS,
-            _ => self.inverse().as_ref() == Some(self),
         }
     }
 

@@ -28,6 +28,21 @@ macro_rules! command {
     };
 }
 
+/// Returns the field `node` or `shard` from the calling function, if `$from` is this command and has that field.
+macro_rules! return_field {
+    (node, $from:ident, $command:ident { $(shard,)? node $($rest:tt)* }) => {
+        if let Command::$command { node, .. } = $from {
+            return Some(node);
+        }
+    };
+    (shard, $from:ident, $command:ident { $(node,)? shard $($rest:tt)* }) => {
+        if let Command::$command { shard, .. } = $from {
+            return Some(*shard);
+        }
+    };
+    ($wanted:ident, $from:ident, $command:ident $fields:tt) => {};
+}
+
 /// Defines the items that derive from the table. The code does not compile if a command is missing.
 macro_rules! commands {
     ($($topic:ident {
@@ -48,6 +63,21 @@ macro_rules! commands {
                 }
             }
 
+            /// The node that the command is about.
+            pub fn node_mut(&mut self) -> Option<&mut NodeId> {
+                $($(table::return_field!(node, self, $command $fields);)*)*
+                None
+            }
+
+            pub(crate) fn node(&self) -> Option<NodeId> {
+                self.clone().node_mut().copied()
+            }
+
+            pub(crate) fn shard(&self) -> Option<ShardId> {
+                $($(table::return_field!(shard, self, $command $fields);)*)*
+                None
+            }
+
             fn topic(&self) -> &'static str {
                 match *self {
                     $($(Self::$command { .. })|* => $topic,)*
@@ -64,4 +94,4 @@ macro_rules! commands {
     };
 }
 
-pub(super) use {command, commands};
+pub(super) use {command, commands, return_field};

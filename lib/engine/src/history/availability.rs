@@ -14,6 +14,7 @@ use litemap::LiteMap;
 use super::frozen::FrozenShards;
 use super::kept::Kept;
 use crate::event::{EntryKind, Event, EventKind, Role};
+use crate::fault::Fault;
 use crate::id::{NodeId, ShardId};
 use crate::key::{Key, KeyRange};
 use crate::runtime::Time;
@@ -238,25 +239,8 @@ impl Availability {
             EventKind::NodeCrashed { node, .. } | EventKind::ProcessEnded { node, .. } => {
                 self.forget_node(node);
             }
-            EventKind::NodeStarted { .. }
-            | EventKind::ProcessStarted { .. }
-            | EventKind::NodePaused { .. }
-            | EventKind::NodeResumed { .. }
-            | EventKind::LinkCut { .. }
-            | EventKind::LinkHealed { .. }
-            | EventKind::LinkHeld { .. }
-            | EventKind::LinkReleased { .. }
-            | EventKind::LinksHealed {}
-            | EventKind::DiskHeld { .. }
-            | EventKind::StoreStuck { .. }
-            | EventKind::StoreReleased { .. }
-            | EventKind::DiskReleased { .. }
-            | EventKind::DiskFilled { .. }
-            | EventKind::DiskFreed { .. }
-            | EventKind::DiskLost { .. }
-            | EventKind::NodeJoined { .. }
-            | EventKind::ApplyHeld { .. }
-            | EventKind::ApplyReleased { .. }
+            ref kind if Fault::is_changed_by(kind) => {}
+            EventKind::NodeJoined { .. }
             | EventKind::MessageDelivered { kind: MessageKind::Snapshot, .. }
             | EventKind::MembershipApplied { .. }
             | EventKind::ReplicaStarted { .. } => {}

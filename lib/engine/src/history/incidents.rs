@@ -17,7 +17,7 @@ use crate::majority::has_majority;
 use crate::runtime::Time;
 use crate::traffic::{LinkFaults, Traffic};
 use crate::view::{
-    DiskFault, Fault, HANDOVER_MAX_NS, IncidentView, Interruption, OUTAGE_MIN_NS, Outage,
+    Effect, Fault, HANDOVER_MAX_NS, IncidentView, Interruption, OUTAGE_MIN_NS, Outage,
 };
 use shardscope_runtime::order::Order as _;
 
@@ -62,7 +62,7 @@ struct Incident {
 impl Incidents {
     /// Adds the next event.
     pub fn note(&mut self, event: &Event) {
-        self.note_end(event);
+        self.note_places(event);
         self.note_bad_links(event);
         self.note_merge(&event.kind);
         if let Some(fault) = Fault::of(&event.kind) {
@@ -71,8 +71,7 @@ impl Incidents {
             if let Some(last) = self.last.back_mut() {
                 last.stranded = stranded;
                 // A frozen shard also waits for placement, and for its left neighbour.
-                let hits_placement =
-                    matches!(last.fault, Fault::PlacementDown | Fault::NoPlacement { .. });
+                let hits_placement = last.fault.has(Effect::BlocksPlacement);
                 for (left, right) in &self.merges {
                     if hits_placement || last.shards.contains(left) {
                         last.shards.push(*right);
@@ -98,65 +97,30 @@ impl Incidents {
         self.merges.retain(|(_, right)| *right != ended);
     }
 
-    /// Ends the faults that this event repairs.
-    fn note_end(&mut self, event: &Event) {
+    /// Ends the incidents of the faults that this event ends, other than those of links.
+    pub(super) fn end_faults(&mut self, event: &Event) {
+        self.end(event.time, |fault| fault.is_ended_by(&event.kind));
+    }
+
+    /// Follows the nodes, the replicas, and the repairs of broken links.
+    fn note_places(&mut self, event: &Event) {
         let at = event.time;
         match event.kind {
             EventKind::NodeStarted { node, .. } | EventKind::ProcessStarted { node } => {
                 self.nodes.insert(node);
-                self.end(at, |fault| {
-                    let lost = Fault::Disk { node: node.0, state: DiskFault::Lost };
-                    *fault == Fault::Crash { node: node.0 } || *fault == lost
-                });
-            }
-            EventKind::NodeResumed { node } => {
-                self.end(at, |fault| *fault == Fault::Pause { node: node.0 });
-            }
-            // A node that crashes is no longer paused, and applies entries again after its restart.
-            EventKind::NodeCrashed { node, .. } | EventKind::ProcessEnded { node, .. } => {
-                self.end(at, |fault| match fault {
-                    Fault::Pause { node: failed } | Fault::Apply { node: failed, .. } => {
-                        *failed == node.0
-                    }
-                    _ => false,
-                });
             }
             EventKind::LinkReleased { traffic } => self.heal(at, |link| *link == traffic),
             EventKind::LinkHealed { traffic } => {
                 let is_whole = traffic.is_whole();
                 self.heal(at, |link| *link == traffic || is_whole && traffic.includes(link));
             }
-            EventKind::LinksHealed {} => {
-                self.heal(at, |_| true);
-                self.end(at, |fault| {
-                    matches!(fault, Fault::NoClients { .. } | Fault::NoPlacement { .. })
-                });
-            }
-            // The disk's speed has changed, which may start a new fault.
-            EventKind::DiskSlowed { node, .. } => self.end_disk(at, node, DiskFault::Slow),
-            EventKind::DiskReleased { node } | EventKind::StoreReleased { node } => {
-                self.end_disk(at, node, DiskFault::Stuck);
-            }
-            EventKind::DiskFreed { node } => self.end_disk(at, node, DiskFault::Full),
-            EventKind::ApplyReleased { node, shard, .. } => {
-                self.end(at, |fault| *fault == Fault::Apply { node: node.0, shard: shard.0 });
-            }
+            EventKind::LinksHealed {} => self.heal(at, |_| true),
             EventKind::ReplicaStarted { node, shard, .. }
             | EventKind::RoleChanged { node, shard, .. } => {
                 self.copies.insert((shard, node), ());
             }
             EventKind::ReplicaDestroyed { node, shard, .. } => {
                 self.copies.remove(&(shard, node));
-                self.end(at, |fault| *fault == Fault::Apply { node: node.0, shard: shard.0 });
-            }
-            EventKind::NodeReconnected { node, to } => {
-                self.end(at, |fault| *fault == Fault::cut_off(node, to));
-            }
-            EventKind::PlacementRestarted {} => {
-                self.end(at, |fault| *fault == Fault::PlacementDown);
-            }
-            EventKind::ClockSet { node, offset_ns: 0, drift_ppm: 0 } => {
-                self.end(at, |fault| *fault == Fault::Clock { node: node.0 });
             }
             _ => {}
         }
@@ -199,7 +163,7 @@ impl Incidents {
             return Vec::new();
         };
         let is_stopped =
-            |node: &NodeId| self.last.iter().any(|i| i.stops_at(last.at) && i.fault.is_at(node.0));
+            |node: &NodeId| self.last.iter().any(|i| i.stops_at(last.at) && i.fault.is_at(*node));
         let is_stranded = |shard: &&ShardId| {
             let copies = || self.copies.keys().filter(|(of, _)| of == *shard).map(|(_, node)| node);
             !has_majority(copies(), |node| !is_stopped(node))
@@ -208,10 +172,7 @@ impl Incidents {
     }
 
     fn begin(&mut self, fault: Fault, event: &Event) {
-        let link = match event.kind {
-            EventKind::LinkCut { traffic } | EventKind::LinkHeld { traffic } => Some(traffic),
-            _ => None,
-        };
+        let link = event.kind.traffic();
         if let Some(last) = self.last.back_mut().filter(|last| last.at == event.time) {
             if let Some(link) = link.filter(|_| !last.links.is_empty()) {
                 last.links.push(link);
@@ -222,8 +183,8 @@ impl Incidents {
             }
             // A lost disk takes its node down with it, which counts as one fault.
             let node = fault.node();
-            if fault.is_lost_disk()
-                && Some(&last.fault) == node.map(|node| Fault::Crash { node }).as_ref()
+            if fault.has(Effect::LosesData)
+                && Some(&last.fault) == node.map(|node| Fault::Crash { node: node.0 }).as_ref()
             {
                 last.fault = fault;
                 last.what = event.kind.to_string();
@@ -233,8 +194,9 @@ impl Incidents {
         // The same fault with other values replaces the earlier one.
         self.end(event.time, |earlier| *earlier == fault);
         // A lost disk explains missing data for the rest of the run.
-        let is_over =
-            |incident: &Incident| incident.ended.is_some() && !incident.fault.is_lost_disk();
+        let is_over = |incident: &Incident| {
+            incident.ended.is_some() && !incident.fault.has(Effect::LosesData)
+        };
         if self.last.len() >= INCIDENTS_MAX
             && let Some(oldest) = self.last.iter().position(is_over)
         {
@@ -253,10 +215,6 @@ impl Incidents {
         for incident in self.last.iter_mut().filter(|i| i.links.is_empty() && is_over(&i.fault)) {
             incident.ended.get_or_insert(at);
         }
-    }
-
-    fn end_disk(&mut self, at: Time, node: NodeId, state: DiskFault) {
-        self.end(at, |fault| *fault == Fault::Disk { node: node.0, state });
     }
 
     /// Ends the incidents whose links have all healed.
@@ -329,7 +287,7 @@ impl Incidents {
             self.last.iter().enumerate().filter(can_cause).collect();
         // A node deposes its leader because of a fault of its own, however many others came later.
         let hits_rival = |(_, one): &(usize, &Incident)| {
-            outage.deposed_by.is_some_and(|node| one.fault.is_at(node))
+            outage.deposed_by.is_some_and(|node| one.fault.is_at(NodeId(node)))
         };
         if possible.iter().any(hits_rival) {
             possible.retain(hits_rival);
@@ -337,7 +295,7 @@ impl Incidents {
         let last_at = possible.iter().map(|(_, incident)| incident.at).max();
         let last = possible.into_iter().filter(|(_, incident)| Some(incident.at) == last_at);
         let hits_leader = |(_, incident): &(usize, &Incident)| {
-            outage.leader_before.is_some_and(|leader| incident.fault.is_at(leader))
+            outage.leader_before.is_some_and(|leader| incident.fault.is_at(NodeId(leader)))
         };
         let (leaders, others): (Vec<_>, Vec<_>) = last.partition(hits_leader);
         let causes = if leaders.is_empty() { others } else { leaders };
@@ -367,7 +325,7 @@ impl Incident {
     fn can_cause(&self, outage: &Outage) -> bool {
         let ended_ns = self.ended.map_or(u64::MAX, Time::as_nanos);
         // Only a fault that is active at the time can delay an ordered election, and a wrong clock cannot.
-        let is_clock = matches!(self.fault, Fault::Clock { .. });
+        let is_clock = self.fault.has(Effect::SkewsClock);
         if outage.ordered_ns.is_some_and(|ordered_ns| is_clock || ended_ns < ordered_ns) {
             return false;
         }
@@ -375,7 +333,7 @@ impl Incident {
         let moment_ns = if outage.handover.is_some() { HANDOVER_MAX_NS } else { 0 };
         let until_ns = outage.from_ns + moment_ns;
         self.at.as_nanos() <= until_ns
-            && !matches!(self.fault, Fault::NoClients { .. })
+            && !self.fault.has(Effect::BlocksClients)
             && outage.from_ns <= ended_ns.saturating_add(AFTERMATH_NS)
             && outage.shard.is_none_or(|shard| self.shards.contains(&ShardId(shard)))
     }
@@ -393,7 +351,7 @@ impl Incident {
         IncidentView {
             text: self.what.clone(),
             fault: self.fault.clone(),
-            node: self.fault.node(),
+            node: self.fault.node().map(|node| node.0),
             at_ns,
             ended_ns: self.ended.map(Time::as_nanos),
             affected_keys: caused.first().map(|outage| (outage.first, outage.last)),
@@ -411,18 +369,17 @@ impl Incident {
 
 /// The shards whose writes a fault can stop.
 fn shards_hit(fault: &Fault, copies: &LiteMap<(ShardId, NodeId), ()>) -> Vec<ShardId> {
-    let has_copy = |shard: ShardId, node: u16| copies.contains_key(&(shard, NodeId(node)));
-    let is_hit = |shard: ShardId, node: u16| match fault {
+    let has_copy = |shard: ShardId, node: NodeId| copies.contains_key(&(shard, node));
+    let is_hit = |shard: ShardId, node: NodeId| match fault {
         // A link matters to a shard with replicas at both ends.
         Fault::Links { links } => {
-            links.iter().any(|(from, to)| *from == node && has_copy(shard, *to))
+            links.iter().any(|(from, to)| *from == node.0 && has_copy(shard, NodeId(*to)))
         }
-        Fault::SlowLink { from, to } => *from == node && has_copy(shard, *to),
-        Fault::Apply { shard: only, .. } => fault.is_at(node) && shard.0 == *only,
-        Fault::NoClients { node: hidden } => *hidden == node,
-        _ => fault.is_at(node),
+        Fault::SlowLink { from, to } => *from == node.0 && has_copy(shard, NodeId(*to)),
+        _ if fault.has(Effect::BlocksClients) => fault.node() == Some(node),
+        _ => fault.is_at(node) && fault.shard().is_none_or(|only| only == shard),
     };
-    let hit = copies.keys().filter(|(shard, node)| is_hit(*shard, node.0));
+    let hit = copies.keys().filter(|(shard, node)| is_hit(*shard, *node));
     let mut shards: Vec<ShardId> = hit.map(|(shard, _)| *shard).collect();
     shards.dedup();
     shards

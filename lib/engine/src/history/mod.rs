@@ -7,7 +7,6 @@
 mod activities;
 mod availability;
 mod clients;
-mod faults;
 mod frozen;
 mod incidents;
 mod kept;
@@ -25,6 +24,7 @@ pub use votes::VoteCounts;
 pub(crate) use work::WorkCounts;
 
 use crate::event::{Event, EventKind, OperationOutcome};
+use crate::fault::ActiveFaults;
 use crate::id::{NodeId, ShardId};
 use crate::key::KeyRange;
 use crate::runtime::Time;
@@ -41,6 +41,8 @@ pub struct OutageHistory {
     pub availability: Availability,
     /// The elections, splits and snapshots.
     pub activities: Activities,
+    /// The faults that are active now.
+    pub active_faults: ActiveFaults,
     pub(crate) work: WorkCounts,
     pub(crate) faults: Incidents,
     /// The time of the last update.
@@ -56,6 +58,7 @@ impl OutageHistory {
             clients: ClientHistory::new(space),
             availability: Availability::new(space, initial_term),
             activities: Activities::default(),
+            active_faults: ActiveFaults::default(),
             work: WorkCounts::default(),
             faults: Incidents::default(),
             updated: Time::ZERO,
@@ -75,6 +78,9 @@ impl OutageHistory {
         self.availability.note(event);
         self.activities.note(event);
         self.work.note(event);
+        if self.active_faults.note(event) {
+            self.faults.end_faults(event);
+        }
         self.faults.note(event);
     }
 

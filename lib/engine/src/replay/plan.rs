@@ -25,7 +25,7 @@ use crate::script::{
     CAUGHT_UP, EventMatcher, HANDS_OVER, MessageMatcher, NodeBinding, PHASE_END, RoleSelector,
     Script, ScriptStep, Tolerance,
 };
-use crate::view::{Fault, IncidentView, Interruption};
+use crate::view::{Effect, IncidentView, Interruption};
 
 /// How long a replay waits for a phase or an event.
 const WAIT_LIMIT: Duration = Duration::from_secs(30);
@@ -420,8 +420,7 @@ fn last_finding_ns(run: &impl SimulatedCluster) -> u64 {
 fn has_settled(run: &impl SimulatedCluster, changed_ns: u64, harmless_ns: u64) -> bool {
     let now = run.log().time();
     let is_steady = |incident: &IncidentView| {
-        let is_gone = matches!(incident.fault, Fault::Crash { .. } | Fault::Pause { .. });
-        is_gone || incident.ended_ns.is_some()
+        incident.fault.has(Effect::StopsTasks) || incident.ended_ns.is_some()
     };
     let failures = run.interruptions().into_iter().filter(Interruption::is_failure);
     let recovered_ns = failures.map(|one| one.to_ns.unwrap_or(now.as_nanos())).max();

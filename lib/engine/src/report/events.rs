@@ -8,6 +8,7 @@ use super::timeline::Timeline;
 use super::{ReportSection, steps};
 use crate::cluster::{EVENTS_MAX, SimulatedCluster};
 use crate::event::{Event, EventKind, PlacementStep, Role};
+use crate::fault::Effect;
 use crate::runtime::Time;
 use crate::time_text::clock;
 use crate::view::Interruption;
@@ -26,7 +27,7 @@ impl Facts {
         let mut events: Vec<(u64, u8, String)> = work.collect();
         for fault in &self.faults {
             let end = match fault.ended_ns {
-                Some(ns) if fault.fault.is_lost_disk() => {
+                Some(ns) if fault.fault.has(Effect::LosesData) => {
                     format!(", for good; the node restarted empty at {}", clock(ns))
                 }
                 Some(ns) => format!(", until {}", clock(ns)),

@@ -7,7 +7,7 @@ use crate::command::Command;
 use crate::id::{NodeId, ShardId};
 use crate::script::{Script, changed_options};
 use crate::traffic::{ExternalPeer, Traffic};
-use crate::view::{DiskFault, Fault, IncidentView};
+use crate::view::{Fault, IncidentView};
 use shardscope_runtime::order::Order;
 
 const MS: u64 = 1_000_000;
@@ -45,14 +45,10 @@ pub(super) fn commands_of_recording(faults: &[IncidentView]) -> Vec<(u64, Comman
         let cut =
             |(from, to): &(u16, u16)| Command::Cut(Traffic::between(NodeId(*from), NodeId(*to)));
         let commands = match *fault {
-            Fault::Crash { node } => vec![Command::Crash { node: NodeId(node) }],
-            Fault::Pause { node } => vec![Command::Pause { node: NodeId(node) }],
             Fault::Isolation { node } => vec![Command::Isolate { node: NodeId(node) }],
             Fault::Links { ref links } => links.iter().map(cut).collect(),
-            Fault::Disk { node, state: DiskFault::Stuck } => {
-                vec![Command::HoldDisk { node: NodeId(node) }]
-            }
-            // Recordings show no others.
+            _ if fault.stops_node() => Vec::from_iter(fault.row().inject.map(|it| it.command)),
+            // An application has no command for the others.
             _ => Vec::new(),
         };
         for command in commands {
@@ -193,11 +189,12 @@ fn time(ns: u64) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::view::DiskFault;
 
     fn fault(fault: Fault, from_ms: u64, to_ms: Option<u64>) -> IncidentView {
         IncidentView {
             text: "a fault".into(),
-            node: fault.node(),
+            node: fault.node().map(|node| node.0),
             fault,
             at_ns: from_ms * MS,
             ended_ns: to_ms.map(|ms| ms * MS),

@@ -3,7 +3,7 @@
 use super::facts::Facts;
 use crate::statements::BEGAN_IN_MERGE;
 use crate::time_text::{clock, span};
-use crate::view::{Fault, IncidentView, Interruption, OUTAGE_MIN_NS, Outage};
+use crate::view::{Effect, Fault, IncidentView, Interruption, OUTAGE_MIN_NS, Outage};
 use shardscope_runtime::order::Order;
 
 /// Sentences about the course of one interruption.
@@ -40,7 +40,7 @@ pub(super) fn describe(outage: &Interruption, facts: &Facts) -> Vec<String> {
             .iter()
             .filter(|fault| {
                 fault.affected_keys.is_some_and(|(first, last)| outage.touches(first, last))
-                    && !fault.fault.is_lost_disk()
+                    && !fault.fault.has(Effect::LosesData)
             })
             .filter_map(|fault| {
                 let text = match fault.fault {
@@ -90,10 +90,7 @@ fn name_of(outage: &Interruption, facts: &Facts) -> String {
 /// Explains the wait for an election, if nothing but the loss of the leader can have caused it.
 fn lease_of(state: &Outage, lasting: &[&IncidentView], lease_ns: u64) -> Option<String> {
     let [only] = lasting else { return None };
-    let (Fault::Crash { node } | Fault::Pause { node } | Fault::Isolation { node }) = only.fault
-    else {
-        return None;
-    };
+    let node = only.node.filter(|_| only.fault.silences_node())?;
     let waited_ns = state.campaign_ns? - state.from_ns;
     let stays_away =
         only.at_ns == state.from_ns && only.ended_ns.is_none_or(|ns| Some(ns) > state.campaign_ns);

@@ -274,7 +274,8 @@ impl BranchTree {
                 self.compared_texts.push((self.current, event.seq, text));
             }
         }
-        let milestone = |mark: &MarkedEvent| Some((self.current, mark.event.seq, mark.milestone?));
+        let milestone =
+            |mark: &MarkedEvent| Some((self.current, mark.event.seq, mark.milestone.clone()?));
         self.milestones.extend(marks.iter().filter_map(milestone));
         let marks = marks.into_iter().map(|mark| mark.event).collect();
         // Only the times are stored as text.
@@ -291,7 +292,7 @@ impl BranchTree {
     pub(crate) fn marked_events(&self) -> Vec<MarkedEvent> {
         let marked = |event: &EventView| {
             let found = self.milestones.iter().find(|it| (it.0, it.1) == (self.current, event.seq));
-            MarkedEvent { event: event.clone(), milestone: found.map(|it| it.2) }
+            MarkedEvent { event: event.clone(), milestone: found.map(|it| it.2.clone()) }
         };
         self.current().marks.iter().map(marked).collect()
     }

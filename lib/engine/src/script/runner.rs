@@ -421,7 +421,8 @@ fn healthy_follower(role: RoleSelector, simulation: &impl SimulatedCluster) -> O
     let view = simulation.view_with(false);
     let shard = view.shards.iter().find(|shard| id == ONLY_SHARD || shard.id == id.0)?;
     let lasting = || view.incidents.iter().filter(|incident| incident.ended_ns.is_none());
-    let is_sick = |node| lasting().any(|fault| fault.node == Some(node) || fault.fault.is_at(node));
+    let is_sick =
+        |node| lasting().any(|fault| fault.node == Some(node) || fault.fault.is_at(NodeId(node)));
     let leader = shard.leader?;
     let on = |node| view.replicas.iter().find(|one| (one.shard, one.node) == (shard.id, node));
     let is_behind = |node: &u16| {

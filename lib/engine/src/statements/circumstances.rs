@@ -98,7 +98,7 @@ impl Circumstances {
     ) -> Self {
         let (view, recent) = (present.view, present.recent());
         let node = match statement {
-            Statement::Harmless { fault } => fault.node(),
+            Statement::Harmless { fault } => fault.node().map(|node| node.0),
             _ => None,
         };
         // The sentence itself names that node.

@@ -8,7 +8,7 @@ use super::wording::{FROZEN, UNCONFIRMED, leader_trouble, node_names, number, tr
 use crate::majority::majority_of;
 use crate::status::LEARNER_LAG_MAX;
 use crate::view::{
-    ClientView, ExplanationView, Handover, Obstacle, ReplicaView, RoleView, ShardView, View,
+    ClientView, Effect, ExplanationView, Handover, Obstacle, ReplicaView, RoleView, ShardView, View,
 };
 use crate::words::list;
 
@@ -75,9 +75,7 @@ fn unwritable_shard(view: &View, shard: &ShardView) -> Option<ExplanationView> {
             format!("n{} leads, but {}.", leader.node, leader_trouble(leader.trouble))
         }
         Obstacle::Campaign { node, term } => format!("n{node} asks for votes in term {term}."),
-        Obstacle::UnconfirmedLeader { node }
-            if view.nodes.iter().any(|n| n.id == *node && n.no_clients) =>
-        {
+        Obstacle::UnconfirmedLeader { node } if view.health(*node).has(Effect::BlocksClients) => {
             format!("n{node} leads, but no client can reach it.")
         }
         Obstacle::UnconfirmedLeader { node } => {

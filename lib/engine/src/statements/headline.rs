@@ -5,11 +5,12 @@ use super::circumstances::{Circumstances, Writes};
 use super::obstacle::{obstacle, replica_on};
 use super::wording;
 use crate::history::OutageHistory;
+use crate::id::NodeId;
 use crate::runtime::Time;
 use crate::status::LEARNER_LAG_MAX;
 use crate::view::{
-    Availability, CaptionView, Fault, IncidentView, Interruption, NodeStatus, OUTAGE_MIN_NS,
-    Obstacle, Outage, ShardView, Statement, View,
+    Availability, CaptionView, Effect, Fault, IncidentView, Interruption, NodeStatus,
+    OUTAGE_MIN_NS, Obstacle, Outage, ShardView, Statement, View,
 };
 use shardscope_runtime::order::Order as _;
 
@@ -166,7 +167,7 @@ impl Present<'_> {
         let view = self.view;
         let unavailable = not_writable(view);
         let began_ns = self.failures().filter(|one| one.is_open()).map(began_ns).max();
-        let is_hidden = |node: &u16| view.nodes.iter().any(|n| n.id == *node && n.no_clients);
+        let is_hidden = |node: &u16| view.health(*node).has(Effect::BlocksClients);
         let hidden = leaders(view).into_iter().find(is_hidden).filter(|node| match &unavailable {
             Some(Statement::NotWritable { obstacle, others, .. }) if began_ns.is_some() => {
                 others.is_empty() && *obstacle == Obstacle::UnconfirmedLeader { node: *node }
@@ -346,7 +347,7 @@ pub(crate) fn joined(mut ranges: Vec<(u64, u64)>) -> Vec<(u64, u64)> {
 
 /// Whether a node still lacks entries that its leaders have committed.
 fn is_behind(view: &View, fault: &Fault) -> bool {
-    let Some(node) = fault.node() else { return false };
+    let Some(NodeId(node)) = fault.node() else { return false };
     let lacks = |shard: &ShardView| {
         let leader = shard.leader.and_then(|leader| replica_on(view, shard.id, leader));
         let held = replica_on(view, shard.id, node);

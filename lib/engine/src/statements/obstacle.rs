@@ -3,8 +3,8 @@
 use crate::majority::majority_of;
 use crate::traffic::MessageKind;
 use crate::view::{
-    Availability, DiskFault, Fault, HANDOVER_MAX_NS, Handover, LinkView, MissingVoter, NodeStatus,
-    Obstacle, ReplicaView, RoleView, ShardView, Trouble, View,
+    Availability, DiskFault, Effect, Fault, HANDOVER_MAX_NS, Handover, LinkView, MissingVoter,
+    NodeStatus, Obstacle, ReplicaView, RoleView, ShardView, Trouble, View,
 };
 
 const ENTRIES: [MessageKind; 1] = [MessageKind::Append];
@@ -79,19 +79,20 @@ pub(super) fn replica_on(view: &View, shard: u64, node: u16) -> Option<&ReplicaV
 
 /// The local reason why a node cannot store a write for a shard; `None` if it can.
 pub(super) fn own_trouble(view: &View, shard: &ShardView, node: u16) -> Option<Trouble> {
-    let at = view.nodes.iter().find(|n| n.id == node)?;
+    let (status, health) = (view.nodes.iter().find(|n| n.id == node)?.status, view.health(node));
     let replica = replica_on(view, shard.id, node);
     let is_leader = shard.leader == Some(node);
     let is_empty = replica.is_none_or(|r| r.role == RoleView::Uninitialized);
-    Some(match at.status {
+    let is_full = view.has_fault(&Fault::Disk { node, state: DiskFault::Full });
+    Some(match status {
         // Restarting the node would not help.
         _ if is_empty && has_lost_disk(view, node) => Trouble::NoData,
         NodeStatus::Down => Trouble::Down,
         NodeStatus::Paused => Trouble::Paused,
         // The only voter needs no other node.
-        NodeStatus::Up if at.isolated && shard.voters != [node] => Trouble::CutOff,
-        NodeStatus::Up if at.disk_full => Trouble::DiskFull,
-        NodeStatus::Up if at.disk_held => Trouble::DiskStuck,
+        NodeStatus::Up if health.has(Effect::Isolates) && shard.voters != [node] => Trouble::CutOff,
+        NodeStatus::Up if is_full => Trouble::DiskFull,
+        NodeStatus::Up if !health.can_store() => Trouble::DiskStuck,
         NodeStatus::Up if is_empty => Trouble::NoData,
         NodeStatus::Up if shard.stuck_snapshots.contains(&node) => Trouble::SnapshotStuck,
         NodeStatus::Up if is_leader && replica.is_some_and(|r| r.apply_held) => Trouble::ApplyStuck,
@@ -100,8 +101,7 @@ pub(super) fn own_trouble(view: &View, shard: &ShardView, node: u16) -> Option<T
 }
 
 pub(super) fn has_lost_disk(view: &View, node: u16) -> bool {
-    let lost = Fault::Disk { node, state: DiskFault::Lost };
-    view.incidents.iter().any(|incident| incident.fault == lost)
+    view.incidents.iter().any(|it| it.node == Some(node) && it.fault.has(Effect::LosesData))
 }
 
 /// Whether a link loses or holds a shard's messages of these kinds.

@@ -2,16 +2,10 @@
 //!
 //! An application without key ranges is either entirely writable or not at all, so its sentences name no keys.
 
-use std::collections::BTreeSet;
-
 use super::circumstances::{Circumstances, Writes};
-use crate::id::ShardId;
 use crate::time_text::{clock, span};
-use crate::view::{
-    DiskFault, Fault, Handover, Interruption, MissingVoter, Obstacle, Statement, Trouble,
-};
+use crate::view::{Fault, Handover, Interruption, MissingVoter, Obstacle, Statement, Trouble};
 use crate::words::list;
-use shardscope_runtime::order::inserted;
 
 /// More ranges than this are counted, not listed.
 const RANGES_MAX: usize = 2;
@@ -280,64 +274,17 @@ fn election(obstacle: &Obstacle) -> String {
     }
 }
 
-/// The names of two groups of nodes, if these are exactly all links between them.
-fn two_sides(links: &[(u16, u16)]) -> Option<[String; 2]> {
-    let beyond = |node: u16| -> BTreeSet<u16> {
-        inserted(links.iter().filter(|link| link.0 == node).map(|link| link.1))
-    };
-    let right = beyond(links.iter().min()?.0);
-    let left = beyond(*right.first()?);
-    let is_wall = left.iter().all(|node| beyond(*node) == right)
-        && right.iter().all(|node| beyond(*node) == left)
-        && links.len() == 2 * left.len() * right.len();
-    is_wall.then(|| [left, right].map(|side| list(&node_names(&Vec::from_iter(side)), "and")))
-}
-
 /// The text for an active fault that causes no outage.
 fn harmless(fault: &Fault, facts: &Circumstances) -> (String, String) {
-    let what = match fault {
-        Fault::Crash { node } => format!("**n{node}** is down"),
-        Fault::Pause { node } => format!("**n{node}** is paused"),
-        Fault::Isolation { node } => format!("**n{node}** has lost contact with the others"),
-        Fault::Links { links } => match &links[..] {
-            [(a, b), (c, d)] if (a, b) == (d, c) => {
-                format!("**n{a}** and **n{b}** cannot reach each other")
-            }
-            _ if let Some([left, right]) = two_sides(links) => {
-                format!("**{left}** cannot reach **{right}**")
-            }
-            [(from, to)] => format!("**n{from}** cannot reach **n{to}**"),
-            _ => format!("**{} links** are broken", links.len()),
-        },
-        Fault::SlowLink { from, to } => {
-            format!("The link from **n{from}** to **n{to}** is slow or lossy")
-        }
-        Fault::Disk { node, state } => {
-            let what = match state {
-                DiskFault::Full => "is full",
-                DiskFault::Stuck => "is stuck",
-                DiskFault::Slow => "is slow",
-                DiskFault::Lost => "has lost its data",
-            };
-            format!("The disk of **n{node}** {what}")
-        }
-        Fault::Apply { node, shard } => {
-            format!("**n{node}** has stopped applying entries of {}", ShardId(*shard))
-        }
-        Fault::Clock { node } => format!("The clock of **n{node}** is off"),
-        Fault::NoClients { node } => format!("Clients cannot reach **n{node}**"),
-        Fault::NoPlacement { node } => format!("**Placement** cannot reach n{node}"),
-        Fault::PlacementDown => {
-            let say = "**Placement** is down: no shard is split or moved until it is back.";
-            return (say.into(), writes(facts));
-        }
-    };
-    let is_gone =
-        matches!(fault, Fault::Crash { .. } | Fault::Pause { .. } | Fault::Isolation { .. });
+    let what = fault.row().active;
+    // No single node is affected, so what the others can do is beside the point.
+    if fault.node().is_none() && !fault.is_of_links() {
+        return (what + ".", writes(facts));
+    }
     let effect = match facts.writes {
         _ if facts.is_awaited => format!(", and this phase waits for it. {}", writes(facts)),
         Writes::Undecided => ".".into(),
-        Writes::Succeed if is_gone && !facts.is_asked && facts.faults.len() < 2 => {
+        Writes::Succeed if fault.silences_node() && !facts.is_asked && facts.faults.len() < 2 => {
             ", and no client has to wait for it.".into()
         }
         _ => format!(". {}", writes(facts)),
@@ -353,36 +300,8 @@ fn harmless(fault: &Fault, facts: &Circumstances) -> (String, String) {
 
 /// The text for a fault that has ended, while no range has an outage.
 fn over(fault: &Fault, is_behind: bool) -> String {
-    let lag = if is_behind { ", but is still behind" } else { "" };
-    match fault {
-        Fault::Crash { node } | Fault::Pause { node } => format!("**n{node}** is back{lag}."),
-        Fault::Isolation { node } => format!("**n{node}** reaches the others again{lag}."),
-        Fault::Links { links } => match &links[..] {
-            [(a, b), (c, d)] if (a, b) == (d, c) => {
-                format!("**n{a}** and **n{b}** reach each other again.")
-            }
-            [(from, to)] => format!("**n{from}** reaches **n{to}** again."),
-            _ if two_sides(links).is_some() => "The two sides **reach each other** again.".into(),
-            _ => format!("**{} links** work again.", links.len()),
-        },
-        Fault::SlowLink { from, to } => {
-            format!("The link from **n{from}** to **n{to}** is healthy again.")
-        }
-        Fault::Disk { node, state: DiskFault::Lost } => {
-            format!("**n{node}** is back. It had **lost** its replicas.")
-        }
-        Fault::Disk { node, state: DiskFault::Slow } => {
-            format!("The disk of **n{node}** is fast again.")
-        }
-        Fault::Disk { node, .. } => format!("The disk of **n{node}** works again."),
-        Fault::Apply { node, shard } => {
-            format!("**n{node}** applies entries of {} again.", ShardId(*shard))
-        }
-        Fault::Clock { node } => format!("The clock of **n{node}** is correct again."),
-        Fault::NoClients { node } => format!("Clients can reach **n{node}** again."),
-        Fault::NoPlacement { node } => format!("Placement can reach **n{node}** again."),
-        Fault::PlacementDown => "**Placement** is back.".into(),
-    }
+    let lag = if is_behind && fault.silences_node() { ", but is still behind" } else { "" };
+    format!("{}{lag}.", fault.row().over)
 }
 
 fn has_lost_data(voter: MissingVoter, emptied: &[u16]) -> bool {

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::EventView;
+use super::{Effect, EventView, Fault};
 use crate::event::{Event, EventKind, Role};
 
 /// An event as the page gets it.
@@ -19,7 +19,7 @@ pub struct MarkedEvent {
 }
 
 /// An event that the timeline draws in its own way.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "types", derive(ts_rs::TS))]
 #[serde(tag = "kind", rename_all = "camelCase")]
 #[doc(hidden)]
@@ -32,6 +32,13 @@ pub enum Milestone {
         /// The phase, from 1 to 4.
         phase: u8,
     },
+    /// A fault has begun.
+    Fault {
+        /// What it does.
+        effects: Vec<Effect>,
+    },
+    /// A fault has ended.
+    Repair,
 }
 
 impl Milestone {
@@ -39,7 +46,10 @@ impl Milestone {
         match event.kind {
             EventKind::RoleChanged { role: Role::Leader, .. } => Some(Self::Elected),
             EventKind::PhaseCompleted { phase } => Some(Self::PhaseCompleted { phase }),
-            _ => None,
+            ref kind => match Fault::of(kind) {
+                Some(fault) => Some(Self::Fault { effects: fault.effects().to_vec() }),
+                None => Fault::is_repair(kind).then_some(Self::Repair),
+            },
         }
     }
 }

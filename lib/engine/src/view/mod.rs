@@ -8,6 +8,7 @@
 //! Programs outside this repository use the Rust names, so those stay. Where `rename` gives a field
 //! another name, the page uses the clearer one.
 
+mod fault;
 mod group;
 mod incident;
 mod interruption;
@@ -19,8 +20,9 @@ mod statement;
 
 use serde::{Deserialize, Serialize};
 
+pub use fault::FaultView;
 pub use group::*;
-pub use incident::{DiskFault, Fault, IncidentView};
+pub use incident::IncidentView;
 pub use interruption::{Interruption, InterruptionKind, OUTAGE_MIN_NS, Slowdown};
 #[doc(hidden)]
 pub use mark::{MarkedEvent, Milestone};
@@ -32,6 +34,7 @@ pub use statement::{MissingVoter, Obstacle, Statement, Trouble};
 
 use crate::checker::Violation;
 use crate::event::Event;
+pub use crate::fault::{DiskFault, Effect, Fault};
 pub use crate::wire::{LinkView, MessageView};
 
 /// Everything that the page draws, at one instant.
@@ -87,7 +90,9 @@ pub struct View {
     pub placement_down: bool,
     /// The splits of hot shards that placement proposes, in a sentence each.
     pub proposals: Vec<String>,
-    /// The faults and their effect, oldest first. A long run drops the oldest faults that have ended.
+    /// The active faults, by node. Of slow and lossy links, only [`links`](Self::links) tells.
+    pub faults: Vec<FaultView>,
+    /// The faults so far and their impact, oldest first. A long run drops the oldest faults that have ended.
     pub incidents: Vec<IncidentView>,
     /// What was sent since the start, by kind.
     pub traffic: Vec<TrafficView>,

@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use crate::id::NodeId;
 use crate::network::Payload;
 use crate::runtime::Runtime;
-use crate::traffic::{ExternalPeer, Traffic};
+use crate::traffic::Traffic;
 use crate::wire::SimulatedWire;
 
 /// One node.
@@ -21,16 +21,8 @@ pub struct NodeView {
     pub status: NodeStatus,
     /// Whether all links to and from it are cut.
     pub isolated: bool,
-    /// Whether it is cut off from all clients.
-    pub no_clients: bool,
-    /// Whether it is cut off from placement.
-    pub no_placement: bool,
     /// How long a flush of its disk takes.
     pub flush_latency_ns: u64,
-    /// Whether its disk has stopped flushing.
-    pub disk_held: bool,
-    /// Whether its disk is full.
-    pub disk_full: bool,
     /// The offset of its clock; `None` if it is unknown, as on real machines.
     pub clock_offset_ns: Option<i64>,
     /// Whether it has replicas, but none that votes.
@@ -54,11 +46,7 @@ impl NodeView {
             name: id.to_string(),
             status,
             isolated: false,
-            no_clients: false,
-            no_placement: false,
             flush_latency_ns: 0,
-            disk_held: false,
-            disk_full: false,
             clock_offset_ns: None,
             has_no_voter: false,
             ops_per_second: 0,
@@ -84,7 +72,6 @@ impl NodeView {
             [runtime.node_now(id.0), runtime.now()].map(|time| time.as_nanos().cast_signed());
         Self {
             isolated: nodes > 1 && links.all(|link| wire.is_cut(&link)),
-            no_clients: !wire.is_connected(id, ExternalPeer::Clients),
             clock_offset_ns: Some(own_ns - now_ns),
             ..self
         }

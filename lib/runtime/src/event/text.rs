@@ -1,4 +1,4 @@
-//! A one-line description of each event.
+//! The one-line descriptions of events that need more than the fields in their table.
 
 use std::fmt::{self, Display, Formatter};
 
@@ -19,13 +19,13 @@ pub const HOT_SPOT_MOVES: &str =
 /// event reads the same in two runs.
 impl Display for EventKind {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
-        world(self, f)
+        self.write_plain_text(f)
+            .or_else(|| world(self, f))
             .or_else(|| replica(self, f))
             .or_else(|| entry(self, f))
             .or_else(|| merge(self, f))
             .or_else(|| message(self, f))
             .or_else(|| fault(self, f))
-            .or_else(|| wrong_disk(self, f))
             .unwrap_or_else(|| f.write_str(self.name()))
     }
 }
@@ -34,8 +34,6 @@ impl Display for EventKind {
 fn world(event: &EventKind, f: &mut Formatter<'_>) -> Option<fmt::Result> {
     use EventKind as E;
     Some(match event {
-        E::PhaseStarted { phase } => write!(f, "phase {phase} started"),
-        E::PhaseCompleted { phase } => write!(f, "phase {phase} complete"),
         E::NodeStarted { node, replicas: 0 } => write!(f, "{node} started, its disk is empty"),
         E::NodeStarted { node, replicas } => {
             write!(f, "{node} started with {} from its disk", counted(*replicas, "replica"))
@@ -47,7 +45,6 @@ fn world(event: &EventKind, f: &mut Formatter<'_>) -> Option<fmt::Result> {
             write!(f, "{node} crashed, {} lost", counted(*unflushed, "unflushed batch"))
         }
         E::Noted { text } => f.write_str(text),
-        E::ProcessStarted { node } => write!(f, "a process of {node} is recorded from here on"),
         E::ProcessEnded { node, may_be_frozen } => {
             write!(
                 f,
@@ -55,16 +52,6 @@ fn world(event: &EventKind, f: &mut Formatter<'_>) -> Option<fmt::Result> {
                 if *may_be_frozen { " or froze" } else { "" }
             )
         }
-        E::StoreStuck { node } => write!(f, "the log store of {node} is stuck"),
-        E::StoreReleased { node } => write!(f, "the log store of {node} works again"),
-        E::NodePaused { node } => write!(f, "{node} paused"),
-        E::NodeResumed { node } => write!(f, "{node} resumed"),
-        E::PlacementStep { shard, step } => write!(f, "placement, {shard}: {step}"),
-        E::ShardHot { shard, operations_per_second, key } => write!(
-            f,
-            "placement: {shard} is hot, {operations_per_second} operations/s: a split at {key} \
-             would balance it"
-        ),
         E::HotSpotMoves { shard, operations_per_second } => write!(
             f,
             "placement: {shard} is hot, {operations_per_second} operations/s: {HOT_SPOT_MOVES}"
@@ -76,30 +63,13 @@ fn world(event: &EventKind, f: &mut Formatter<'_>) -> Option<fmt::Result> {
                 "placement balances the nodes: wants to move {what} of {shard} from {from} to {to}"
             )
         }
-        E::ShardLarge { shard, keys, key } => {
-            write!(f, "placement: {shard} has {keys} keys, and will be split at {key}")
-        }
         E::RequestEnded { change, result, .. } => {
             write!(f, "placement, {change}: {}", RequestResult::describe(Some(result)))
-        }
-        E::DrainStarted { node } => write!(f, "placement drains {node}"),
-        E::NodeDrained { node } => write!(f, "{node} is drained"),
-        E::DrainEnded { node } => write!(f, "{node} is in service again"),
-        E::PlacementReached { shard } => write!(f, "placement, {shard}: target reached"),
-        E::StepRefused { shard, step, why } => {
-            write!(f, "placement, {shard}: refused to {step}, because {why}")
-        }
-        E::TransferDropped { shard, to } => {
-            write!(
-                f,
-                "placement, {shard}: gave up the transfer to {to}, because no leader answered, or the leader changed meanwhile"
-            )
         }
         E::PlacementCrashed { unflushed: 0 } => write!(f, "placement crashed"),
         E::PlacementCrashed { unflushed } => {
             write!(f, "placement crashed, {} lost", counted(*unflushed, "unflushed batch"))
         }
-        E::PlacementRestarted {} => write!(f, "placement restarted from its disk"),
         _ => return None,
     })
 }
@@ -123,14 +93,6 @@ fn replica(event: &EventKind, f: &mut Formatter<'_>) -> Option<fmt::Result> {
             let range = range.map_or_else(String::new, |range| format!(" {range}"));
             write!(f, "{node} {verb} {shard} {replica}{range}{detail}")
         }
-        E::ReplicaDestroyed { node, shard, replica, .. } => {
-            write!(f, "{node} destroyed {shard} {replica}")
-        }
-        E::ReplicaSlept { node, shard, .. } => write!(f, "{node} lets {shard} sleep"),
-        E::ReplicaWoke { node, shard, .. } => write!(f, "{node} wakes {shard}"),
-        E::SteppedDown { node, shard, .. } => {
-            write!(f, "{node} stepped down as leader of {shard}")
-        }
         E::RoleChanged { node, shard, role, .. } if f.alternate() => match role {
             Role::Leader => write!(f, "{node} leads {shard}"),
             Role::Candidate => write!(f, "{node} campaigns for {shard}"),
@@ -146,29 +108,11 @@ fn replica(event: &EventKind, f: &mut Formatter<'_>) -> Option<fmt::Result> {
             };
             write!(f, "{node} {does} {shard} in term {}", term_of(*term))
         }
-        E::SnapshotTaken { node, shard, index, .. } => {
-            write!(f, "{node} took a snapshot of {shard} at entry {index}")
-        }
         E::SnapshotInstalled { node, shard: ShardId::GROUP, index, .. } => {
             write!(f, "{node} installed a snapshot up to entry {index}")
         }
         E::SnapshotInstalled { node, shard, index, keys, .. } => {
             write!(f, "{node} installed the snapshot of {shard} at entry {index}: {keys} keys")
-        }
-        E::SnapshotRefused { node, shard, overlaps } => {
-            write!(
-                f,
-                "{node} refused a snapshot of {shard}, because it overlaps {overlaps} on this node"
-            )
-        }
-        E::SplitProposed { node, shard, key, child } => {
-            write!(f, "{node} proposes to split {shard} at {key} into {child}")
-        }
-        E::SplitDropped { node, shard } => {
-            write!(f, "{node} does not split {shard}: it does not lead, or has lost its quorum")
-        }
-        E::TransferStarted { node, shard, to } => {
-            write!(f, "{node} transfers the leadership of {shard} to {to}")
         }
         _ => return None,
     })
@@ -178,9 +122,6 @@ fn replica(event: &EventKind, f: &mut Formatter<'_>) -> Option<fmt::Result> {
 fn entry(event: &EventKind, f: &mut Formatter<'_>) -> Option<fmt::Result> {
     use EventKind as E;
     Some(match event {
-        E::Applied { node, shard, index, kind, .. } => {
-            write!(f, "{node} applied {shard} entry {index} ({kind:?})")
-        }
         E::WriteApplied {
             node,
             shard,
@@ -196,13 +137,6 @@ fn entry(event: &EventKind, f: &mut Formatter<'_>) -> Option<fmt::Result> {
         }
         E::WriteApplied { node, shard, key, .. } => {
             write!(f, "{node} {shard}: retried write of key {key}, answered from the session")
-        }
-        E::StaleRefused { node, shard, epoch, current, .. } => {
-            write!(
-                f,
-                "{node} {shard}: an entry had no effect: it names epoch {epoch}, but the epoch is \
-                 {current}"
-            )
         }
         E::SplitApplied { node, parent, child, born, .. } => {
             let (a, b) = (parent.shard, child.shard);
@@ -221,20 +155,8 @@ fn entry(event: &EventKind, f: &mut Formatter<'_>) -> Option<fmt::Result> {
 fn merge(event: &EventKind, f: &mut Formatter<'_>) -> Option<fmt::Result> {
     use EventKind as E;
     Some(match event {
-        E::MergeStarted { left, right } => {
-            write!(f, "placement begins to merge {right} into {left}")
-        }
         &E::MergeProposed { node, shard, step, other } => {
             write!(f, "{node} proposes in {shard}: {}", PlacementStep::Merge { step, other })
-        }
-        E::MergeDropped { node, shard } => {
-            write!(
-                f,
-                "{node} could not commit its proposal in {shard}: it does not lead, or has lost its quorum"
-            )
-        }
-        E::ShardFrozen { node, shard, into, .. } => {
-            write!(f, "{node} applied the freeze of {shard} for the merge into {into}")
         }
         E::MergeApplied { node, merged, absorbed, .. } => {
             let (left, right) = (merged.shard, absorbed.shard);
@@ -246,10 +168,6 @@ fn merge(event: &EventKind, f: &mut Formatter<'_>) -> Option<fmt::Result> {
         E::ShardThawed { node, descriptor: d, .. } => {
             write!(f, "{node} thawed {}: version {}", d.shard, d.epoch.version)
         }
-        E::MergeCompleted { left, right } => write!(f, "placement: {right} is merged into {left}"),
-        E::MergeCancelled { left, right, why } => {
-            write!(f, "the merge of {right} into {left} is cancelled, because {why}")
-        }
         _ => return None,
     })
 }
@@ -258,13 +176,6 @@ fn merge(event: &EventKind, f: &mut Formatter<'_>) -> Option<fmt::Result> {
 fn fault(event: &EventKind, f: &mut Formatter<'_>) -> Option<fmt::Result> {
     use EventKind as E;
     Some(match event {
-        E::LinkCut { traffic } => write!(f, "link {traffic} cut"),
-        E::LinkHealed { traffic } => write!(f, "link {traffic} healed"),
-        E::NodeCutOff { node, from } => write!(f, "{node} cut off from {from}"),
-        E::NodeReconnected { node, to } => write!(f, "{node} reconnected to {to}"),
-        E::LinksHealed {} => write!(f, "all links healed"),
-        E::LinkHeld { traffic } => write!(f, "link {traffic} held"),
-        E::LinkReleased { traffic } => write!(f, "link {traffic} released"),
         E::LinkSlowed { from, to, by_ns } => {
             write!(f, "link {from} → {to} slower by {}", exact(*by_ns))
         }
@@ -288,24 +199,14 @@ fn fault(event: &EventKind, f: &mut Formatter<'_>) -> Option<fmt::Result> {
         E::MessageDelayed { id, by_ns } => {
             write!(f, "message {id} delayed by {}", exact(*by_ns))
         }
-        E::MessageDuplicated { id, copy } => write!(f, "message {id} duplicated as {copy}"),
-        E::MessageReleased { id } => write!(f, "message {id} released"),
         E::DiskSlowed { node, flush_latency_ns } => {
             write!(f, "{node} takes {} to flush its disk", exact(*flush_latency_ns))
         }
-        E::TimersHeld {} => write!(f, "the election timers are held"),
-        E::TimersReleased {} => write!(f, "the election timers run again"),
-        E::DiskHeld { node } => write!(f, "{node}'s disk is stuck"),
-        E::DiskReleased { node } => write!(f, "{node}'s disk works again"),
-        E::DiskFilled { node } => write!(f, "{node}'s disk is full"),
-        E::DiskFreed { node } => write!(f, "{node}'s disk has free space again"),
-        E::DiskLost { node } => write!(f, "{node}'s disk lost all its data"),
-        E::NodeJoined { node, min_replica_id } => {
-            write!(
-                f,
-                "{node} joined with an empty disk: it accepts only replicas from {min_replica_id} \
-                 on"
-            )
+        E::PlacementDiskReplaced { is_empty: true } => {
+            write!(f, "placement's disk lost all its data")
+        }
+        E::PlacementDiskReplaced { .. } => {
+            write!(f, "placement's disk was replaced by an old copy")
         }
         E::ClockSet { node, offset_ns: 0, drift_ppm: 0 } => write!(f, "{node}'s clock set right"),
         E::ClockSet { node, offset_ns, drift_ppm } => {
@@ -316,42 +217,6 @@ fn fault(event: &EventKind, f: &mut Formatter<'_>) -> Option<fmt::Result> {
                 (0, _) => write!(f, "{node}'s clock drifts by {drift_ppm} ppm"),
                 _ => write!(f, "{node}'s clock set {offset} {side}, drifting by {drift_ppm} ppm"),
             }
-        }
-        E::ElectionForced { node, shard, .. } => {
-            write!(f, "a command made {node} campaign for {shard}")
-        }
-        E::ApplyHeld { node, shard, .. } => write!(f, "{node} stopped applying {shard}"),
-        E::ApplyReleased { node, shard, .. } => write!(f, "{node} applies {shard} again"),
-        _ => return None,
-    })
-}
-
-/// Old, empty and damaged disks.
-fn wrong_disk(event: &EventKind, f: &mut Formatter<'_>) -> Option<fmt::Result> {
-    use EventKind as E;
-    Some(match event {
-        E::DiskRestored { node } => write!(f, "{node}'s disk was replaced by an old copy"),
-        E::PlacementDiskReplaced { is_empty: true } => {
-            write!(f, "placement's disk lost all its data")
-        }
-        E::PlacementDiskReplaced { .. } => {
-            write!(f, "placement's disk was replaced by an old copy")
-        }
-        E::BitFlipped { node, shard, .. } => write!(f, "a bit of {shard} flipped on {node}'s disk"),
-        E::DiskCheckStarted { node } => {
-            write!(f, "{node} asks the others whether its data are up to date")
-        }
-        E::OldDiskFound { node, witness } => {
-            write!(f, "{node}'s data are an old copy: {witness} has seen a later state")
-        }
-        E::ReplicaLost { node, shard, replica } => {
-            write!(
-                f,
-                "{node} does not use its replica {replica} of {shard}, which is damaged or old"
-            )
-        }
-        E::PlacementRebuilt {} => {
-            write!(f, "placement's data were missing or old, so it has rebuilt them from the nodes")
         }
         _ => return None,
     })
@@ -368,7 +233,6 @@ fn message(event: &EventKind, f: &mut Formatter<'_>) -> Option<fmt::Result> {
         E::MessageDelivered { kind, reply: r, from, to, .. } => {
             write!(f, "{from} → {to} {kind}{}", reply(r))
         }
-        E::MessageDropped { id, reason } => write!(f, "message {id} dropped: {reason}"),
         E::Invoked { client, operation, key, .. } => {
             write!(f, "{client} starts: {} {key}", operation.verb())
         }

@@ -175,7 +175,6 @@ impl ClusterHistory {
                 .collect(),
             placement: shards.iter().map(|d| placement_row(d, &snapshot)).collect(),
             sleeping_ranges: sleeping,
-            nodes: Vec::new(),
             digest: snapshot.digest,
             seed: snapshot.seed,
             messages: snapshot.messages,
@@ -187,13 +186,14 @@ impl ClusterHistory {
             proposals: snapshot.proposals,
             incidents: self.outages.incidents(now),
             traffic: snapshot.traffic,
-            explanations: Vec::new(),
             safety: summary.0,
+            ..View::default()
         };
         view.nodes = snapshot.nodes;
         for node in &mut view.nodes {
             node.has_no_voter = is_guest(NodeId(node.id), &snapshot.replicas);
         }
+        view.set_faults(self.outages.active_faults.iter());
         mark_awaited_splits(&mut view);
         mark_starved_shards(&mut view, &snapshot.clients, &snapshot.shards);
         let story = self.story(&view, &interruptions, awaited);

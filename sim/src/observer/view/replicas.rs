@@ -5,11 +5,11 @@ use std::time::Duration;
 use super::ClusterSnapshot;
 use crate::cluster::Cluster;
 use crate::view::{
-    LogEntryKind, LogEntryView, LogView, NodeView, PlacementRow, ProgressView, ReplicaView,
+    Effect, LogEntryKind, LogEntryView, LogView, NodeView, PlacementRow, ProgressView, ReplicaView,
     RoleView,
 };
 use shardscope_core::event::{EntryKind, MergeStep, Role};
-use shardscope_core::id::{NodeId, ReplicaAddress, ReplicaId};
+use shardscope_core::id::{ReplicaAddress, ReplicaId};
 use shardscope_core::key::Descriptor;
 use shardscope_core::order::Order;
 use shardscope_core::placement::LEARNER_LAG_MAX;
@@ -76,7 +76,7 @@ fn replica_view(
         leader: raft.leader.and_then(node_of),
         election_left_permille: time_left(r, d, raft, (drawn_ms.unwrap_or(shortest_ms), lease_ms)),
         catch_up_permille: catch_up(raft, &peers),
-        votes_granted: votes_granted(r, raft, &peers, &snapshot.nodes),
+        votes_granted: votes_granted(r, raft, &peers, simulated),
         votes_heard: votes.voters(r.address.node, r.address.shard),
         progress: raft.matched.iter().filter_map(progress).collect(),
         ..basic
@@ -99,14 +99,14 @@ fn votes_granted(
     r: &ReplicaStatus,
     raft: &RaftStatus,
     peers: &[&ReplicaStatus],
-    nodes: &[NodeView],
+    simulated: Option<&Cluster>,
 ) -> Vec<u16> {
     if raft.role != Role::Candidate {
         return Vec::new();
     }
     let own = Some((raft.term, r.address.replica));
     let stores =
-        |node: NodeId| !nodes.iter().any(|n| n.id == node.0 && (n.disk_full || n.disk_held));
+        |node| simulated.is_none_or(|it| !it.faults().health(node).has(Effect::StopsFlushes));
     let voted = peers.iter().filter(|p| p.vote == own).map(|p| p.address.node);
     voted.filter(|node| *node == r.address.node || stores(*node)).map(|node| node.0).collect()
 }

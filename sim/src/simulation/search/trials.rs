@@ -5,16 +5,17 @@
 //! later term than one that they were given, and wait for their leader's lease.
 
 use super::paper::conflict;
-use crate::medium::Stall;
+use crate::command::Command;
+use crate::fault::Effect;
 use crate::phase::PhasePlan;
 use crate::run_history::StoredLog;
+use crate::script::Script;
 use crate::simulation::{Futures, Outcome, Simulation};
 use shardscope_core::event::Role;
 use shardscope_core::id::NodeId;
 use shardscope_core::message::Message;
 use shardscope_core::network::Envelope;
 use shardscope_core::node::{Node, NodeStatus};
-use shardscope_core::runtime::nanos;
 use shardscope_core::traffic::Endpoint;
 
 /// One timeout learns the highest term from a refusal, and one passes it. The others cover a reply that comes late.
@@ -134,17 +135,22 @@ impl Simulation {
             };
             cluster.wire.in_flight(|mut all| (&mut all).any(|it| is_own(it.0)))
         };
-        let stall = |node: &Node| -> Stall { cluster.medium(node).stall() };
         // This drops the messages that are in flight or held.
         add("isolate", &|it| {
             crashes(it) || has_sent(it) || self.role(it.id()) == Some(Role::Candidate)
         });
         add("crash", &crashes);
-        add("release_disk", &|it| stall(it).held);
-        add("free_disk", &|it| stall(it).full);
-        let usual_ns = self.options().flush_latency_ns;
-        let slow = cluster.nodes.iter().filter(|it| nanos(cluster.medium(it).latency()) > usual_ns);
-        lines.extend(slow.map(|it| format!("slow_disk {} flush_latency_ns={usual_ns}", it.id())));
+        for fault in cluster.faults().iter() {
+            let repair = match fault.node() {
+                Some(node) if fault.has(Effect::SlowsFlushes) => Some(Command::SlowDisk {
+                    node,
+                    flush_latency_ns: self.options().flush_latency_ns,
+                }),
+                _ if fault.has(Effect::StopsFlushes) => fault.row().repair.map(|it| it.command),
+                _ => None,
+            };
+            lines.extend(repair.as_ref().map(Script::format_command));
+        }
         // A node that starts first asks the others about its disk.
         lines.push("heal".into());
         let down = cluster

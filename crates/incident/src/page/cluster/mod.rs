@@ -140,7 +140,7 @@ impl<'a> Cluster<'a> {
             if is_over { EventKind::LinkHealed { traffic } } else { EventKind::LinkCut { traffic } }
         };
         let fault = &self.faults[at].fault;
-        let node = NodeId(fault.node().unwrap_or_default());
+        let node = fault.node().unwrap_or_default();
         let (event, status) = match (fault, is_over) {
             (Fault::Crash { .. }, false) => {
                 (EventKind::ProcessEnded { node, may_be_frozen: true }, Some(NodeStatus::Down))

@@ -1,5 +1,6 @@
 //! What the page draws of the recorded cluster.
 
+use shardscope_engine::fault::{Effect, Health};
 use shardscope_engine::group::{GroupState, Load};
 use shardscope_engine::view::{Fault, LinkView, NodeView, SafetyView, View};
 use shardscope_runtime::id::NodeId;
@@ -10,6 +11,11 @@ use super::{Cluster, Node};
 const PROPERTIES: u32 = 2;
 
 impl Cluster<'_> {
+    /// The faults that are active now.
+    pub(crate) fn lasting(&self) -> impl Iterator<Item = &Fault> {
+        self.lasting.iter().map(|at| &self.faults[*at].fault)
+    }
+
     pub(crate) fn state(&self) -> GroupState {
         let leader = self.leader();
         let served = |node: &Node| {
@@ -20,7 +26,6 @@ impl Cluster<'_> {
             u32::try_from(last.saturating_sub(*first)).unwrap_or(u32::MAX)
         };
         let per_second = self.nodes.iter().find(|node| Some(node.id) == leader).map_or(0, served);
-        let lasting = || self.lasting.iter().map(|at| &self.faults[*at].fault);
         let link = |(from, to)| LinkView { from, to, cut: true, ..LinkView::default() };
         let nodes = self.nodes.iter().map(|node| NodeView {
             name: match self
@@ -32,18 +37,14 @@ impl Cluster<'_> {
                 true => format!("{}, no recording", node.name),
                 false => node.name.clone(),
             },
-            isolated: lasting().any(|fault| *fault == Fault::Isolation { node: node.id.0 }),
-            disk_held: lasting()
-                .any(|fault| matches!(fault, Fault::Disk { node: at, .. } if *at == node.id.0)),
+            isolated: self.lasting().any(|fault| *fault == Fault::Isolation { node: node.id.0 }),
             ops_per_second: if Some(node.id) == leader { per_second } else { 0 },
             ..NodeView::new(node.id, node.status, node.starts)
         });
-        let replica =
-            |node: &Node| {
-                node.replica(lasting().any(
-                    |fault| matches!(fault, Fault::Apply { node: at, .. } if *at == node.id.0),
-                ))
-            };
+        let replica = |node: &Node| {
+            let own = self.lasting().filter(|fault| fault.node() == Some(node.id));
+            node.replica(Health::of(own).has(Effect::StopsApply))
+        };
         let members = self.timeline.members(self.now).filter(|members| members.at <= self.now);
         let (voters, learners) =
             members.map_or((&[][..], &[][..]), |members| (&members.voters, &members.learners));
@@ -60,7 +61,7 @@ impl Cluster<'_> {
             logs: recorded().map(Node::log).collect(),
             messages: self.in_flight.values().take(View::MESSAGES_MAX).cloned().collect(),
             messages_total: self.in_flight.len() as u64,
-            links: lasting().flat_map(|fault| self.links_of(fault)).map(link).collect(),
+            links: self.lasting().flat_map(|fault| self.links_of(fault)).map(link).collect(),
             leader: leader.map(|node| node.0),
             voters: numbers(voters),
             learners: numbers(learners),

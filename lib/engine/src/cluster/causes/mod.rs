@@ -477,24 +477,8 @@ fn format_duration(duration: Duration) -> String {
 /// Whether such an event comes from outside the cluster: from a test, or from the environment.
 fn is_from_outside(kind: &EventKind) -> bool {
     use EventKind as E;
-    let is_end = matches!(
-        kind,
-        E::NodeStarted { .. }
-            | E::ProcessStarted { .. }
-            | E::NodeResumed { .. }
-            | E::NodeReconnected { .. }
-            | E::LinkHealed { .. }
-            | E::LinkReleased { .. }
-            | E::LinksHealed {}
-            | E::DiskReleased { .. }
-            | E::StoreReleased { .. }
-            | E::DiskFreed { .. }
-            | E::ApplyReleased { .. }
-            | E::TimersHeld {}
-            | E::TimersReleased {}
-            | E::Noted { .. }
-    );
-    is_end || Fault::of(kind).is_some()
+    matches!(kind, E::TimersHeld {} | E::TimersReleased {} | E::Noted { .. })
+        || Fault::is_changed_by(kind)
 }
 
 fn is_campaign(kind: &EventKind) -> bool {

@@ -3,10 +3,12 @@
 //! The latest fault is often the wrong one: it can be over, harmless, or in another shard. So the search begins with
 //! the first message that did not get through, and only a fault that explains the fate of that message counts.
 
+use std::iter::once;
 use std::time::Duration;
 
 use super::{Cause, RunLog};
 use crate::event::{DropReason, Event, EventKind, Role};
+use crate::fault::{Effect, Fault, Health};
 use crate::id::{NodeId, ShardId};
 use crate::runtime::{Time, nanos};
 use crate::traffic::{Endpoint, MessageKind, Traffic};
@@ -133,11 +135,10 @@ impl RunLog {
         let Silence { node, peer, shard, heard: (heard, heard_at), until } = silence;
         let stopped = self.trace.first_match(0, &mut |event| {
             let stops_peer = match event.kind {
-                E::NodeCrashed { node, .. }
-                | E::ProcessEnded { node, .. }
-                | E::NodePaused { node } => node == peer,
                 E::SteppedDown { node, shard: of, .. } => (node, of) == (peer, shard),
-                ref kind => stops_disk(kind) && kind.node() == Some(peer),
+                ref kind => {
+                    fault_at(peer, kind).is_some_and(|it| !Health::of(once(&it)).can_store())
+                }
             };
             stops_peer && event.time + LAST_ARRIVALS >= heard_at && event.seq < until
         });
@@ -166,17 +167,13 @@ impl RunLog {
 
     /// A node whose disk is stuck or full still sends messages until it has to write.
     fn lasting_disk_fault(&self, node: NodeId, before: u64) -> Option<u64> {
-        use EventKind as E;
         // The search goes backwards, so it meets the end of a fault first.
-        let (mut is_released, mut is_freed) = (false, false);
+        let mut repairs = Vec::new();
         self.last_event(before, |kind| {
-            if kind.node() != Some(node) {
-                return false;
-            }
-            is_released |= matches!(kind, E::DiskReleased { .. } | E::StoreReleased { .. });
-            is_freed |= matches!(kind, E::DiskFreed { .. });
-            let is_over = if matches!(kind, E::DiskFilled { .. }) { is_freed } else { is_released };
-            stops_disk(kind) && !is_over
+            let fault = fault_at(node, kind).filter(|fault| fault.has(Effect::StopsFlushes));
+            let lasts = fault.is_some_and(|it| !repairs.iter().any(|end| it.is_ended_by(end)));
+            repairs.extend(Fault::is_repair(kind).then(|| kind.clone()));
+            lasts
         })
     }
 
@@ -209,11 +206,14 @@ impl RunLog {
                 (Some(DropReason::Taken), E::MessageDropped { id: of, .. })
                 | (None, E::MessageDelayed { id: of, .. }) => *of == id,
                 (Some(DropReason::NobodyThere), E::NodeCrashed { node, .. }) => *node == own.to,
-                (None, E::NodePaused { node }) => is_new && *node == own.to,
                 (None, E::LinkHeld { traffic }) => is_new && traffic.includes(&own),
                 (None, E::LinkSlowed { from, to, by_ns }) => {
                     is_new && is_on_link(*from, *to) && *by_ns >= nanos(LAST_ARRIVALS)
                 }
+                // A message waits for a node that has stopped, but still exists.
+                (None, kind) => fault_at(own.to, kind).is_some_and(|fault| {
+                    is_new && fault.has(Effect::StopsTasks) && !fault.has(Effect::EndsProcess)
+                }),
                 _ => false,
             }
         })
@@ -228,7 +228,7 @@ fn role_after(change: &Event) -> Role {
     }
 }
 
-fn stops_disk(kind: &EventKind) -> bool {
-    use EventKind as E;
-    matches!(kind, E::DiskHeld { .. } | E::StoreStuck { .. } | E::DiskFilled { .. })
+/// The fault of this node that an event begins.
+fn fault_at(node: NodeId, event: &EventKind) -> Option<Fault> {
+    Fault::of(event).filter(|fault| fault.node() == Some(node))
 }
