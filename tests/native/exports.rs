@@ -65,6 +65,17 @@ fn an_export_is_complete() {
     }
 }
 
+/// Under load, appends are the most frequent messages. They are also what a reader of the diagram looks for.
+#[test]
+fn a_diagram_keeps_the_appends_and_leaves_out_reports_and_reads() {
+    for wait in ["wait 1 s", "load on; wait 2 s"] {
+        let run = run(&Options::seeded(7), &format!("write 3 10; {wait}"));
+        let diagram = Export::Mermaid.render(&run, 0..=run.time().as_nanos());
+        assert!(diagram.contains("n1->>n2: append shard_a"), "{diagram}");
+        assert!(!diagram.contains(": placement") && !diagram.contains(": read"), "{diagram}");
+    }
+}
+
 /// A thousand shards have thousands of major events. Mermaid renders no diagram of more than 50,000 characters.
 #[test]
 fn a_diagram_of_a_thousand_shards_is_small_enough_for_mermaid() {

@@ -1,5 +1,6 @@
 //! Writes a period as a Mermaid sequence diagram: an arrow for each message, and a note for each major event.
 
+use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 use super::{Period, SentMessage};
@@ -16,12 +17,38 @@ const BYTES_MAX: usize = 50_000;
 /// An arrow or a note.
 struct Line {
     is_note: bool,
-    /// Whether an idle cluster has such lines too.
-    is_routine: bool,
+    importance: Importance,
     /// The kind of its message or event.
     kind: String,
     ends: [Endpoint; 2],
     text: String,
+}
+
+/// How much a line tells about raft. A diagram that is too long loses the least important lines first.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Importance {
+    /// Placement's reports and orders. A diagram never has them.
+    Placement,
+    Heartbeat,
+    Read,
+    Write,
+    Append,
+    /// Votes, snapshots, transfers and all notes.
+    Rare,
+}
+
+impl Importance {
+    fn of(kind: MessageKind) -> Self {
+        use MessageKind as M;
+        match kind {
+            M::Placement => Self::Placement,
+            M::Heartbeat => Self::Heartbeat,
+            M::Read | M::ReadIndex => Self::Read,
+            M::Write => Self::Write,
+            M::Append => Self::Append,
+            M::Vote | M::PreVote | M::Snapshot | M::Transfer => Self::Rare,
+        }
+    }
 }
 
 pub(super) fn diagram(period: &Period, warning: Option<&str>) -> String {
@@ -47,7 +74,7 @@ fn lines(period: &Period) -> Vec<Line> {
                 let text = format!("Note over {node}: {event}");
                 return Some(Line {
                     is_note: true,
-                    is_routine: false,
+                    importance: Importance::Rare,
                     kind: event.name().into(),
                     ends: [node; 2],
                     text,
@@ -64,8 +91,8 @@ fn lines(period: &Period) -> Vec<Line> {
         let about = shard.map(|shard| format!(" {shard}")).unwrap_or_default();
         let lost = lost.map(|reason| format!(", lost: {reason}")).unwrap_or_default();
         let text = format!("{from}{arrow}{to}: {kind}{about}{lost}");
-        let is_routine = matches!(kind, MessageKind::Heartbeat | MessageKind::Placement);
-        Some(Line { is_note: false, is_routine, kind: kind.to_string(), ends: [from, to], text })
+        let importance = Importance::of(kind);
+        Some(Line { is_note: false, importance, kind: kind.to_string(), ends: [from, to], text })
     };
     period.events.iter().filter_map(|event| line(&event.kind)).collect()
 }
@@ -102,23 +129,26 @@ fn write(mut lines: Vec<&Line>, lines_max: usize, warning: Option<&str>) -> Stri
     text
 }
 
-/// Omits whole kinds of arrows, or of notes, until at most `max` are left: first the routine ones, and then the most frequent,
-/// because rare ones such as votes say more. Of the last kind, the latest lines stay. Returns the omitted kinds with their counts.
+/// Omits kinds of arrows, or of notes, until at most `max` are left: the least important first, and among equals the most
+/// frequent. Of appends and of the last kind, the latest lines stay. Returns the omitted kinds with their counts.
 fn leave_out(lines: &mut Vec<&Line>, is_note: bool, max: usize) -> Vec<String> {
     let mut left_out = Vec::new();
     loop {
-        let mut counts: BTreeMap<(bool, String), usize> = BTreeMap::new();
+        let mut counts: BTreeMap<(Importance, String), usize> = BTreeMap::new();
         for line in lines.iter().filter(|line| line.is_note == is_note) {
-            *counts.entry((line.is_routine, line.kind.clone())).or_default() += 1;
+            *counts.entry((line.importance, line.kind.clone())).or_default() += 1;
         }
-        let most = counts.iter().max_by_key(|((is_routine, _), count)| (*is_routine, **count));
-        let Some(((_, kind), &count)) = most.filter(|_| counts.values().sum::<usize>() > max)
-        else {
-            return left_out;
+        let excess = counts.values().sum::<usize>().saturating_sub(max);
+        let least =
+            counts.iter().max_by_key(|((importance, _), count)| (Reverse(*importance), **count));
+        let Some(((importance, kind), &count)) = least else { return left_out };
+        let omitted = match importance {
+            Importance::Placement => count,
+            _ if excess == 0 => return left_out,
+            _ if *importance == Importance::Append || counts.len() == 1 => count.min(excess),
+            _ => count,
         };
-        let (omitted, which) =
-            if counts.len() == 1 { (count - max, "earlier ") } else { (count, "") };
-        left_out.push(format!("{omitted} {which}{kind}"));
+        left_out.push(format!("{omitted} {}{kind}", if omitted < count { "earlier " } else { "" }));
         let mut seen = 0;
         lines.retain(|line| {
             let is_of_kind = line.is_note == is_note && line.kind == *kind;
