@@ -36,7 +36,7 @@ pub(crate) struct Target {
 /// The nodes that are out of service, in order.
 ///
 /// They are stored as the target of [`SHARD`](Self::SHARD), so that they share the version and the recovery of all
-/// plans, and nodes of older versions keep them too.
+/// plans.
 pub(crate) struct Drains {
     pub(crate) requested: Vec<NodeId>,
     /// The nodes that have been emptied, and count towards no majority.

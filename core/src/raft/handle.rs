@@ -332,8 +332,8 @@ impl RaftHandle {
         &self,
         policy: ReadPolicy,
     ) -> Result<(Linearizer<C>, ProofKind), ReadError> {
-        // A leader that is no longer a voter cannot rely on its lease. During an upgrade, the only remaining voter may
-        // run an older OpenRaft, which ignores the lease and elects itself at once (docs/findings/fixed.md).
+        // A leader that is no longer a voter asks a quorum. Its lease would depend on the remaining voters alone, and a
+        // single voter needs no other node to elect itself.
         let is_voter = || votes(&self.newest_membership(), self.address.replica);
         if policy == ReadPolicy::Lease && is_voter() {
             match self.raft.get_read_linearizer(openraft::ReadPolicy::LeaseRead).await {
