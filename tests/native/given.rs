@@ -210,3 +210,9 @@ fn the_writes_of_several_clients_are_in_flight_together() {
     let error = try_run("option clients = 1\nclient 2").err().expect("there is one client");
     assert!(error.contains("no client 2"), "{error}");
 }
+
+#[test]
+fn a_negative_term_is_out_of_range() {
+    let error = "n1 log 1 term -1".parse::<shardscope_sim::Given>().expect_err("no term");
+    assert!(error.starts_with("the term must be 0 to 999, not -1"), "{error}");
+}

@@ -119,6 +119,14 @@ fn ordinary_markdown_loses_nothing() {
 }
 
 #[test]
+fn a_lesson_without_a_block_is_told_what_it_lacks() {
+    let error = |text| shardscope_sim::ScriptFile::parse(text).expect_err(text).to_string();
+    let lesson = error("# Votes\n\nA node votes once.\n\n## The first vote\n");
+    assert!(lesson.contains("line 3: ") && lesson.contains("needs a block"), "{lesson}");
+    assert!(!error("# Votes\n\n## Crash\ncraash n1").contains("needs a block"));
+}
+
+#[test]
 fn a_line_that_could_be_misread_is_refused() {
     let ask = |lines: &str| format!("```ask\nQ?\n{lines}\n- b\n  if no leader\n```");
     let goal = |lines: &str| format!("```goal\n- a\n  if no leader\n{lines}\n```");

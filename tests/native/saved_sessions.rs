@@ -165,6 +165,20 @@ fn a_damaged_session_is_refused() {
 }
 
 #[test]
+fn a_damaged_file_is_described_without_the_words_of_the_parser() {
+    let saved = classroom().to_text();
+    for (text, reason) in [
+        (saved[..400].to_owned(), "its end is missing"),
+        (saved.replacen(':', ";", 1), "it is damaged in line 1, at character 9"),
+        ("{\"name\": \"package\"}".into(), "it is another kind of file"),
+        ("[1, 2]".into(), "it is another kind of file"),
+    ] {
+        let error = Session::from_text(&text).err().expect(reason).to_string();
+        assert!(error.contains(reason) && !error.contains("expected"), "{error}");
+    }
+}
+
+#[test]
 fn an_edited_command_counts_although_the_branches_have_the_old_one() {
     let mut session = classroom();
     assert!(submit(&mut session, "crash n4"));

@@ -183,7 +183,7 @@ fn parse_entry(word: &str) -> Result<GivenEntry, String> {
 }
 
 fn parse_term(word: &str, first: u64) -> Result<u64, String> {
-    let term = Some(parse_number(word)?).filter(|it| (first..=TERM_MAX).contains(it));
+    let term = word.parse().ok().filter(|it| (first..=TERM_MAX).contains(it));
     term.ok_or_else(|| format!("the term must be {first} to {TERM_MAX}, not {word}"))
 }
 

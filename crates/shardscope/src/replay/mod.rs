@@ -164,9 +164,9 @@ enum FileKind {
     Script,
 }
 
-/// Whether this text is a recording. No command of a script begins like JSON.
+/// Whether this text is a recording. No command of a script begins like JSON, but a lesson can begin with a link.
 fn is_recording(text: &str) -> bool {
-    text.trim_start().starts_with(['{', '['])
+    text.trim_start().starts_with(['{', '[']) && !shardscope_sim::Lesson::is_lesson(text)
 }
 
 /// The content of a file.

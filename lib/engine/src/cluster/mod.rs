@@ -20,7 +20,7 @@ pub use causes::CAUSES_MAX;
 pub use film::{Film, Filmed};
 pub use log::{EVENTS_MAX, RunLog};
 pub use recording::{Checkpoint, Recording, TimedCommand};
-pub(crate) use recording::{DURATION_MAX_NS, read_json};
+pub(crate) use recording::{DURATION_MAX_NS, damage, read_json};
 
 use crate::checker::Violation;
 use crate::command::Command;

@@ -5,6 +5,7 @@
 
 use serde::de::{DeserializeOwned, IgnoredAny};
 use serde::{Deserialize, Serialize};
+use serde_json::error::Category;
 
 use super::RunOptions;
 use crate::command::Command;
@@ -61,6 +62,17 @@ struct RecordingText<O> {
 pub(crate) fn read_json<T: DeserializeOwned>(text: &str) -> serde_json::Result<T> {
     serde_json::from_str(text.trim_start_matches('\u{feff}'))
         .or_else(|_| serde_json::from_str(&to_plain(text)))
+}
+
+/// Says what is wrong with a stored text that cannot be parsed.
+pub(crate) fn damage(error: &serde_json::Error) -> Error {
+    let place = format!("line {}, at character {}", error.line(), error.column());
+    Error::Recording(match error.classify() {
+        Category::Eof => "its end is missing. Save or copy it again".into(),
+        Category::Syntax | Category::Io => format!("it is damaged in {place}"),
+        // The syntax is right, so somebody has edited a value, and needs to know what is wrong with it.
+        Category::Data => format!("a value is not valid: {}", shorten(&error.to_string())),
+    })
 }
 
 /// A command and when it was given.
@@ -196,7 +208,10 @@ impl<O: RunOptions> Recording<O> {
                 Ok(Build { build }) if build != Self::this_build() => {
                     Error::Version { recorded: shorten(&build), ours: Self::this_build() }
                 }
-                _ => Error::Recording(shorten(&damaged.to_string())),
+                Err(other) if other.is_data() => Error::Recording(
+                    "it is another kind of file. Open one that ShardScope has saved, a script or a lesson".into(),
+                ),
+                _ => damage(&damaged),
             }
         })?;
         let RecordingText { build, options, commands, checkpoints, end, .. } = read;

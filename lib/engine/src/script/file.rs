@@ -61,6 +61,14 @@ impl OptionLine {
     }
 }
 
+/// Whether a text has the headings of Markdown, and this line of it begins like a sentence or a link.
+fn is_prose(text: &str, line: u32) -> bool {
+    let line = text.lines().nth(line as usize - 1).unwrap_or_default().trim();
+    (text.starts_with("# ") || text.contains("\n## "))
+        && (line.starts_with('[')
+            || line.starts_with(char::is_uppercase) && line.split(' ').count() > 3)
+}
+
 impl<O: RunOptions> ScriptFile<O> {
     /// Parses a script.
     ///
@@ -86,6 +94,10 @@ impl<O: RunOptions> ScriptFile<O> {
         let script = Script::parse(&commands);
         match (script, mistake) {
             (Ok(script), None) => Ok(Self { options, script, options_type: PhantomData }),
+            (Err(ScriptError { line, .. }), None) if is_prose(&text, line) => Err(ScriptError {
+                line,
+                reason: "this is not a command. A lesson needs a block that begins with ```run; in a script, a comment begins with #".into(),
+            }),
             (Err(error), Some(mistake)) if error.line < mistake.line => Err(error),
             (_, Some(error)) | (Err(error), None) => Err(error),
         }

@@ -6,7 +6,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::Session;
-use crate::cluster::{Recording, RunOptions, SimulatedCluster, read_json};
+use crate::cluster::{Recording, RunOptions, SimulatedCluster, damage, read_json};
 use crate::error::Error;
 use crate::moment::Moment;
 use crate::run::{Branch, BranchTree, Run, StartedScript};
@@ -81,7 +81,7 @@ impl SessionField {
         struct Text {
             session: Option<SessionField>,
         }
-        let Text { session } = read_json(text).map_err(|e| Error::Recording(e.to_string()))?;
+        let Text { session } = read_json(text).map_err(|error| damage(&error))?;
         Ok(session)
     }
 
