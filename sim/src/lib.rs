@@ -46,17 +46,10 @@
 // The modules, from the outside in. No module imports one above it.
 //
 // replay_study   replays a run with many seeds, on all cores
-// homework       marks what students hand in
-// article        plays the runs of a lesson, and completes its text
-// exercise       judges a reader's moves against a goal
 // engine         sessions, runs, recordings, replays and scripts: those of the engine, for this cluster
 // simulation     the façade: submit, step, advance, view, digest, recording
-// scenario       carries out the four phases, and finds the files of scenarios
-// narrator       tells a run step by step
-// lesson         reads the file of a lesson or a scenario
+// course         lessons, their narration and their tasks; those that play a run stand above `simulation`
 // observer       load, availability and the page's view
-// stage          what the page shows of a step's subject
-// run_history    what has happened, as far as claims ask about it
 // checker        one property a file
 // phase          what the four phases do
 // cluster        nodes, clients, placement and network; carries out commands
@@ -64,29 +57,20 @@
 
 #![forbid(unsafe_code)]
 
-mod article;
 mod checker;
 mod cluster;
-mod deviation;
+mod course;
 mod engine;
-mod exercise;
-mod homework;
-mod lesson;
 mod medium;
-mod narrator;
 mod observer;
 mod options;
 mod phase;
 #[cfg(not(target_arch = "wasm32"))]
 #[doc(hidden)]
 pub mod replay_study;
-mod run_history;
-mod scenario;
 mod simulation;
-mod stage;
 #[cfg(test)]
 mod tests;
-mod topic;
 mod version;
 
 #[doc(hidden)]
@@ -112,13 +96,13 @@ pub use shardscope_core::traffic::{Endpoint, ExternalPeer, LinkFaults, MessageKi
 pub use shardscope_engine::cluster::{Checkpoint, EVENTS_MAX, TimedCommand};
 
 pub use command::Command;
+pub use course::scenario::Scenario;
 pub use engine::{Recording, Run, ScriptFile};
 pub use error::{CommandError, Error, ScriptError};
 pub use moment::{Moment, RunOutcome, SeekTarget};
 pub use observer::Violation;
 pub use options::{Given, Options};
 pub use run::{StopConditions, StopReason};
-pub use scenario::Scenario;
 pub use script::Script;
 pub use simulation::{Budget, Condition, Happening, Listener, Progress, Simulation};
 pub use version::{OPENRAFT_VERSION, VERSION};
@@ -140,17 +124,19 @@ pub use shardscope_engine::{
 
 #[doc(hidden)]
 pub use self::{
-    article::{
+    checker::LinearizabilityChecker,
+    cluster::CommandResult,
+    course::article::{
         Article, ArticleGoal, ArticleHomework, ArticleQuestion, ArticleSection, ArticleStop,
         ArticleTask,
     },
-    checker::LinearizabilityChecker,
-    cluster::CommandResult,
+    course::exercise::{Check, Verdict, WithRule},
+    course::homework::{Homework, Marks, StudentCopy, Submission, TaskWork, Variant},
+    course::lesson::{Lesson, Prose, Truth},
+    course::narrator::{CaptionTimes, Commentary, LessonView, Reading},
+    course::run_history::StoredLog,
+    course::scenario::{CourseUnit, HotKeys, Load},
     engine::{ReplayPlan, Session},
-    exercise::{Check, Verdict, WithRule},
-    homework::{Homework, Marks, StudentCopy, Submission, TaskWork, Variant},
-    lesson::{Lesson, Prose, Truth},
-    narrator::{CaptionTimes, Commentary, LessonView, Reading},
     observer::{
         CheckerSummary, ClientSnapshot, ClusterHistory, ClusterSnapshot, Narration, PendingRequest,
         PhaseProgress, SceneDetails,
@@ -165,8 +151,6 @@ pub use self::{
     },
     report::{Prevention, ReplayFindings, Report, ReportSection, ReportView},
     run::{BRANCHES_MAX, Branch, BranchTree, RecordedCommand, StartedScript},
-    run_history::StoredLog,
-    scenario::{CourseUnit, HotKeys, Load},
     script::{
         CommandReference, EventMatcher, MessageMatcher, NodeBinding, RoleSelector, ScriptStep,
     },

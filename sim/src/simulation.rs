@@ -19,14 +19,14 @@ pub use usage::{NodeUsage, Usage};
 
 use crate::cluster::{Cluster, CommandResult};
 use crate::command::Command;
+use crate::course::lesson::Style;
+use crate::course::narrator::{Commentary, Context, Narrator, Outline, Reading};
+use crate::course::run_history::RunHistory;
+use crate::course::scenario::{Phases, Scenario, lesson_about};
 use crate::error::{CommandError, Error};
-use crate::lesson::Style;
 use crate::moment::{Moment, RunOutcome};
-use crate::narrator::{Commentary, Context, Narrator, Outline, Reading};
 use crate::observer::{Narration, Observer, SceneDetails, Violation, shard_without_quorum};
 use crate::options::Options;
-use crate::run_history::RunHistory;
-use crate::scenario::{Phases, Scenario, lesson_about};
 use crate::view::{
     AvailabilityChange, CauseView, Interruption, MessageDiagram, Outage, OutcomeView, View,
 };

@@ -31,6 +31,10 @@ const LIMITS: [(&str, &[&str], &[&str]); 4] = [
     ("shardscope-incident", &["openraft"], &["openraft-recorder"]),
 ];
 
+/// A folder of a crate whose modules count one by one, and the modules beside it that must import none of them.
+const COURSE: (&str, &[&str]) =
+    ("course", &["checker", "cluster", "medium", "observer", "options", "phase"]);
+
 /// What each module imports, by name.
 type Imports = BTreeMap<String, BTreeSet<String>>;
 
@@ -50,7 +54,15 @@ pub(crate) fn check(root: &Path) -> Result<()> {
         if folder.starts_with(LIB) {
             check_lib(root, &folder)?;
         }
-        let cycle = Vec::from_iter(cycle(imports(&root.join(&folder).join("src"))?)).join(", ");
+        let sources = root.join(&folder).join("src");
+        let imports = imports(&sources)?;
+        if let Some((module, import)) = first_import_of_course(&sources, &imports) {
+            bail!(
+                "`{module}` of {} must not know the course, but imports `{import}`",
+                folder.display()
+            );
+        }
+        let cycle = Vec::from_iter(cycle(imports)).join(", ");
         ensure!(
             cycle.is_empty(),
             "these modules of {} have an import cycle: {cycle}",
@@ -58,6 +70,18 @@ pub(crate) fn check(root: &Path) -> Result<()> {
         );
     }
     Ok(())
+}
+
+fn first_import_of_course<'a>(sources: &Path, imports: &'a Imports) -> Option<(&'a str, &'a str)> {
+    let (folder, outsiders) = COURSE;
+    let is_of_course = |name: &&String| {
+        let path = sources.join(folder).join(name);
+        path.exists() || path.with_extension("rs").exists()
+    };
+    let first = |module: &&'a str| {
+        Some((*module, imports.get(*module)?.iter().find(is_of_course)?.as_str()))
+    };
+    outsiders.iter().find_map(first)
 }
 
 fn check_lib(root: &Path, folder: &Path) -> Result<()> {
@@ -107,16 +131,18 @@ fn cycle(mut imports: Imports) -> BTreeSet<String> {
 
 fn imports(sources: &Path) -> Result<Imports> {
     let mut imports = Imports::new();
-    for entry in fs::read_dir(sources).with_context(|| format!("{}", sources.display()))? {
+    let top = fs::read_dir(sources).with_context(|| format!("{}", sources.display()))?;
+    for entry in top.chain(fs::read_dir(sources.join(COURSE.0)).into_iter().flatten()) {
         let path = entry?.path();
         let module = path.file_stem().unwrap_or_default().to_string_lossy().into_owned();
-        if module == "lib" || !path.is_dir() && path.extension().is_none_or(|e| e != "rs") {
+        let is_module = !["lib", "mod", COURSE.0].contains(&module.as_str());
+        if !is_module || !path.is_dir() && path.extension().is_none_or(|e| e != "rs") {
             continue;
         }
         read(&path, &module, &mut imports)?;
     }
     let root = fs::read_to_string(sources.join("lib.rs")).unwrap_or_default();
-    let owners = owners(&root, imports.keys());
+    let owners = owners(&without_course(&root), imports.keys());
     for (name, of) in &mut imports {
         let modules = of.iter().filter_map(|item| owners.get(item)).filter(|other| *other != name);
         *of = modules.cloned().collect();
@@ -154,8 +180,16 @@ fn read(path: &Path, module: &str, imports: &mut Imports) -> Result<()> {
     let text = fs::read_to_string(path).with_context(|| format!("{}", path.display()))?;
     // `plant/in_raft.rs` is a submodule of `raft`.
     let owner = name.strip_prefix("in_").filter(|_| module == "plant");
-    imports.entry(owner.unwrap_or(module).into()).or_default().extend(imported(&text));
+    imports
+        .entry(owner.unwrap_or(module).into())
+        .or_default()
+        .extend(imported(&without_course(&text)));
     Ok(())
+}
+
+/// The text as if the modules of the course stood at the top of their crate.
+fn without_course(text: &str) -> String {
+    text.replace(&format!("{}::", COURSE.0), "")
 }
 
 /// The first names of the paths after `crate::`, outside of comments and tests.
@@ -230,6 +264,21 @@ mod tests {
         }
         let imports = imports(folder.path()).expect("the files are there");
         assert_eq!(cycle(imports), ["node", "raft"].map(Into::into).into());
+    }
+
+    #[test]
+    fn the_cluster_must_not_import_the_course() {
+        let folder = tempfile::tempdir().expect("a temporary folder");
+        fs::create_dir(folder.path().join("course")).expect("a folder");
+        for (name, text) in [
+            ("course/lesson.rs", "use crate::checker::Checker;"),
+            ("checker.rs", ""),
+            ("cluster.rs", "use crate::course::lesson::Lesson;"),
+        ] {
+            fs::write(folder.path().join(name), text).expect("a file");
+        }
+        let imports = imports(folder.path()).expect("the files are there");
+        assert_eq!(first_import_of_course(folder.path(), &imports), Some(("cluster", "lesson")));
     }
 
     #[test]

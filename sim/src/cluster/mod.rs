@@ -10,10 +10,12 @@ mod faults;
 mod given_rows;
 mod misplaced;
 mod operator;
+mod replica_logs;
 mod tap;
 mod wrong_disks;
 
 pub use command_results::CommandResult;
+pub(crate) use replica_logs::{log_of, voter_sets};
 pub(crate) use wrong_disks::copy_of;
 
 use std::cell::{Cell, Ref, RefCell};

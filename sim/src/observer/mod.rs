@@ -34,6 +34,7 @@ pub(crate) use progress::Meters;
 pub use progress::PhaseProgress;
 pub(crate) use quorum::shard_without_quorum;
 pub(crate) use recent_load::Performance;
+pub(crate) use scene::label_of_kind;
 pub use scene::{PendingRequest, SceneDetails};
 pub use view::{CheckerSummary, ClientSnapshot, ClusterSnapshot, Narration};
 pub(crate) use writable::is_writable;

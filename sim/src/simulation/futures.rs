@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use super::{Budget, Simulation};
 use crate::command::Command;
-use crate::lesson::{Case, Facts, Finding, Known, Query};
+use crate::course::lesson::{Case, Facts, Finding, Known, Query};
 use crate::options::Options;
 use crate::script::Script;
 use shardscope_core::runtime::Time;

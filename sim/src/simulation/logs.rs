@@ -1,8 +1,8 @@
 //! The logs and votes of all replicas, as text.
 
 use super::Simulation;
+use crate::course::stage::voted_for;
 use crate::options::{Given, GivenEntry};
-use crate::stage::voted_for;
 use shardscope_core::id::{ReplicaAddress, ShardId};
 use shardscope_core::key::Key;
 use shardscope_core::operation::Change;

@@ -2,7 +2,7 @@
 
 use super::Simulation;
 use super::futures::{Futures, Outcome};
-use crate::lesson::Finding;
+use crate::course::lesson::Finding;
 use crate::observer::is_writable;
 use crate::view::{Effect, Interruption};
 use shardscope_core::id::NodeId;

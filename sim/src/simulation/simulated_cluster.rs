@@ -13,11 +13,11 @@ use shardscope_engine::history::OutageHistory;
 use super::operations::describe_completion;
 use super::{Futures, Simulation, observe};
 use crate::command::Command;
+use crate::course::lesson::{Claim, Known, Lesson, Truth};
+use crate::course::scenario::Scenario;
 use crate::error::{CommandError, Error, ScriptError};
-use crate::lesson::{Claim, Known, Lesson, Truth};
 use crate::observer::Violation;
 use crate::options::Options;
-use crate::scenario::Scenario;
 use crate::version;
 use crate::view::{OperationsView, OutcomeView, ScenarioView, View};
 

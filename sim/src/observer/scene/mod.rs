@@ -3,6 +3,7 @@
 //! This reads state machines, messages and links directly, so only the simulated cluster has it.
 
 mod keys;
+mod lost_messages;
 mod partition;
 mod request;
 mod sites;
@@ -12,9 +13,10 @@ use serde::Serialize;
 use super::snapshot::CLIENTS_SHOWN;
 use super::{ClusterHistory, Performance};
 use crate::cluster::Cluster;
-use crate::stage::{LostMessage, lost_messages};
 use crate::view::{ReplicaView, View};
 use keys::{Cells, ReplicaKeys, SnapshotKeys};
+pub(crate) use lost_messages::label_of_kind;
+use lost_messages::{LostMessage, lost_messages};
 use partition::PartitionSide;
 pub use request::PendingRequest;
 use shardscope_core::id::NodeId;

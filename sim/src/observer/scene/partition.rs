@@ -2,8 +2,7 @@
 
 use serde::Serialize;
 
-use crate::cluster::Cluster;
-use crate::stage::{log_of, voter_sets};
+use crate::cluster::{Cluster, log_of, voter_sets};
 use shardscope_core::id::{NodeId, ShardId};
 use shardscope_core::majority::is_majority;
 

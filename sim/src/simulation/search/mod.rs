@@ -13,8 +13,8 @@ mod trials;
 
 use super::{Futures, Simulation};
 use crate::cluster::copy_of;
-use crate::lesson::{Facts, Finding, Truth, names};
-use crate::run_history::StoredLog;
+use crate::course::lesson::{Facts, Finding, Truth, names};
+use crate::course::run_history::StoredLog;
 use paper::{Loss, Server, conflict, find_loss};
 use shardscope_core::id::NodeId;
 use shardscope_core::node::{Node, NodeStatus};

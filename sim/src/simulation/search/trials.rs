@@ -6,9 +6,9 @@
 
 use super::paper::conflict;
 use crate::command::Command;
+use crate::course::run_history::StoredLog;
 use crate::fault::Effect;
 use crate::phase::PhasePlan;
-use crate::run_history::StoredLog;
 use crate::script::Script;
 use crate::simulation::{Futures, Outcome, Simulation};
 use shardscope_core::event::Role;

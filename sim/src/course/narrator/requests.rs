@@ -1,0 +1,158 @@
+//! Follows the reads and writes that commands have given to the clients.
+
+use std::collections::VecDeque;
+use std::time::Duration;
+
+use super::step::{RequestStep, Step};
+use super::write_path::WritePath;
+use crate::cluster::Cluster;
+use crate::command::Command;
+use crate::course::run_history::StaleRead;
+use crate::course::stage::Exchange;
+use shardscope_core::event::{Event, EventKind, Role};
+use shardscope_core::id::{NodeId, ShardId};
+use shardscope_core::operation::ReadPolicy;
+use shardscope_core::plant::Plant;
+use shardscope_core::runtime::Time;
+use shardscope_core::traffic::{Endpoint, MessageKind};
+
+/// A request is late after this time, which is enough for an election. The client keeps trying for much longer.
+const LATE_AFTER: Duration = Duration::from_secs(5);
+/// Maximum number of waiting requests that are followed, and of answered ones that are remembered.
+const REQUESTS_MAX: usize = 16;
+
+#[derive(Default)]
+pub(super) struct Requests {
+    /// The waiting requests in their order.
+    pending: VecDeque<Exchange>,
+    answered: VecDeque<Exchange>,
+    /// When the newest of them counts as late; `None` once the narrator has reported that.
+    due: Option<Time>,
+    /// The way of that request, if it is a write and no other one waits.
+    path: Option<WritePath>,
+    /// Whether clients have also sent requests that are not followed.
+    has_load: bool,
+}
+
+impl Requests {
+    /// The latest requests; `None` if there were others among them.
+    pub(super) fn history(&self) -> Option<Vec<Exchange>> {
+        (!self.has_load).then(|| self.answered.iter().chain(&self.pending).copied().collect())
+    }
+
+    pub(super) fn has_load(&self) -> bool {
+        self.has_load
+    }
+
+    pub(super) fn owe_answer(&self) -> bool {
+        self.due.is_some()
+    }
+
+    pub(super) fn expect_answer(&mut self, now: Time) {
+        self.due = self.pending.front().map(|_| now + LATE_AFTER);
+    }
+
+    pub(super) fn update(&mut self, now: Time) -> Option<Step> {
+        self.due.take_if(|due| *due <= now)?;
+        let newest = *self.pending.back()?;
+        Some(Step::Request(newest, RequestStep::Late { has_begun: newest.serial.is_some() }))
+    }
+
+    pub(super) fn note_command(&mut self, command: &Command, cluster: &Cluster) -> Option<Step> {
+        let now = cluster.runtime.now();
+        self.has_load |= matches!(
+            command,
+            Command::Load { on: true } | Command::Phase { .. } | Command::NextPhase
+        );
+        if let Command::Load { on } = *command {
+            return self.has_load.then_some(Step::Load { is_on: on });
+        }
+        let (key, operation) = command.operation()?;
+        let exchange =
+            Exchange { since: now, ..Exchange::new(cluster.chosen_client.get(), key, operation) };
+        if self.pending.len() == REQUESTS_MAX {
+            // The stage shows all requests or none.
+            *self = Self { has_load: true, ..Self::default() };
+        }
+        self.pending.push_back(exchange);
+        self.expect_answer(now);
+        Some(Step::Request(exchange, RequestStep::Queued))
+    }
+
+    pub(super) fn note(
+        &mut self,
+        event: &Event,
+        stale_read: Option<StaleRead>,
+        cluster: &Cluster,
+    ) -> Option<Step> {
+        let is_alone = self.pending.len() == 1;
+        match event.kind {
+            EventKind::Invoked { client, serial, key, operation } => {
+                let first = self.pending.iter_mut().find(|it| it.client == client)?;
+                first.serial = ((key, operation) == (first.key, first.operation)).then_some(serial);
+                let is_followed = is_alone && first.serial.is_some() && operation.is_write();
+                self.path = is_followed.then(|| WritePath::new(client, serial));
+                return None;
+            }
+            EventKind::Completed { client, outcome, answer, .. } => {
+                let at = self
+                    .pending
+                    .iter()
+                    .position(|it| it.client == client && it.serial.is_some())?;
+                let request = self.pending.remove(at)?;
+                let took_ns = event.time.as_nanos() - request.since.as_nanos();
+                let exchange =
+                    Exchange { outcome: Some(outcome), answer, stale_read, took_ns, ..request };
+                if self.answered.len() == REQUESTS_MAX {
+                    self.answered.pop_front();
+                }
+                self.answered.push_back(exchange);
+                self.path = None;
+                self.expect_answer(event.time);
+                return Some(Step::Request(exchange, RequestStep::Answered));
+            }
+            _ => {}
+        }
+        for request in self.pending.iter_mut().filter(|it| it.serial.is_some()) {
+            match event.kind {
+                EventKind::WriteApplied { client, serial, shard, index, fresh: true, .. }
+                    if (client, Some(serial)) == (request.client, request.serial) =>
+                {
+                    request.entry = Some((shard, index));
+                }
+                EventKind::MessageDelivered {
+                    from: Endpoint::Client(client),
+                    to: Endpoint::Node(node),
+                    shard: Some(shard),
+                    kind,
+                    ..
+                } if client == request.client => {
+                    let is_first_read = request.reached.replace((node, shard)).is_none()
+                        && kind == MessageKind::Read;
+                    return (is_alone && is_first_read && will_confirm(node, shard, cluster))
+                        .then_some(Step::Confirming(shard, node));
+                }
+                // A follower has forwarded it.
+                EventKind::MessageDelivered {
+                    kind: MessageKind::Write | MessageKind::Read,
+                    reply: false,
+                    from: Endpoint::Node(_),
+                    to: Endpoint::Node(node),
+                    shard: Some(shard),
+                    ..
+                } if !self.has_load => request.reached = Some((node, shard)),
+                EventKind::RoleChanged { role: Role::Leader, .. } => request.saw_election = true,
+                _ => {}
+            }
+        }
+        self.path.as_mut()?.note(&event.kind, cluster)
+    }
+}
+
+/// Whether a node asks other voters before it answers a read.
+fn will_confirm(node: NodeId, shard: ShardId, cluster: &Cluster) -> bool {
+    let raft = cluster.running_replica(node, shard).and_then(|replica| replica.raft);
+    raft.is_some_and(|raft| raft.role == Role::Leader)
+        && cluster.options.read_policy == ReadPolicy::ReadIndex
+        && cluster.options.plant != Some(Plant::ReadWithoutReadIndex)
+}
