@@ -72,7 +72,7 @@ impl PageClients {
         let snapshot = |((id, client), waits): ((_, &ClientStatus), _)| ClientSnapshot {
             id,
             client: client.clone(),
-            turn: queue_position(waits),
+            queue_position: queue_position(waits),
             home: None,
         };
         clients.map(snapshot).collect()

@@ -66,10 +66,10 @@ pub(super) fn take(cluster: &Cluster, steps: u64, logs: bool) -> ClusterSnapshot
 
 fn client(client: &shardscope_core::client::Client, cluster: &Cluster) -> ClientSnapshot {
     let (id, client) = (client.id(), client.status());
-    let turn = client.activity.asked_node.filter(|_| client.activity.awaits_reply);
+    let asked = client.activity.asked_node.filter(|_| client.activity.awaits_reply);
     ClientSnapshot {
         id,
-        turn: turn.and_then(|node| turn_of(id, node, cluster)),
+        queue_position: asked.and_then(|node| queue_position(id, node, cluster)),
         home: cluster.options.client_homes.get(id.position()).copied(),
         client,
     }
@@ -77,7 +77,7 @@ fn client(client: &shardscope_core::client::Client, cluster: &Cluster) -> Client
 
 /// The position of a client's request in the queue of a node. It is 0 while the request is served or its
 /// reply is in flight, and `None` if the request has not arrived.
-fn turn_of(client: ClientId, node: NodeId, cluster: &Cluster) -> Option<u32> {
+fn queue_position(client: ClientId, node: NodeId, cluster: &Cluster) -> Option<u32> {
     let asker = Endpoint::Client(client);
     let is_coming =
         cluster.wire.in_flight(|messages| messages.map(|(e, _)| e.from).any(|from| from == asker));

@@ -3,8 +3,8 @@
 use std::cell::Cell;
 
 use super::causes::{StepStart, StepStarts, Trigger};
-use super::cue::Cue;
 use super::recording::{COMMANDS_MAX, Checkpoints};
+use super::script_context::ScriptContext;
 use super::{Checkpoint, Recording, RunOptions, TimedCommand};
 use crate::command::Command;
 use crate::error::CommandError;
@@ -23,8 +23,8 @@ pub struct RunLog {
     pub(super) trace: Trace,
     pub(super) commands: Vec<TimedCommand>,
     /// For each command, how a script gave it.
-    pub(crate) cues: Vec<Option<Cue>>,
-    pub(crate) next_cue: Cell<Option<Cue>>,
+    pub(crate) script_contexts: Vec<Option<ScriptContext>>,
+    pub(crate) next_script_context: Cell<Option<ScriptContext>>,
     checkpoints: Checkpoints,
     /// Timers fired.
     fired: u64,
@@ -55,8 +55,8 @@ impl RunLog {
         Self {
             runtime,
             trace,
-            cues: Vec::new(),
-            next_cue: Cell::default(),
+            script_contexts: Vec::new(),
+            next_script_context: Cell::default(),
             commands: Vec::new(),
             checkpoints,
             fired: 0,
@@ -82,7 +82,7 @@ impl RunLog {
         command: Command,
         apply: impl FnOnce(&Command) -> Result<(), CommandError>,
     ) -> Result<(), CommandError> {
-        let cue = self.next_cue.take();
+        let context = self.next_script_context.take();
         if self.commands.len() >= COMMANDS_MAX {
             return Err(CommandError::TooManyCommands(COMMANDS_MAX));
         }
@@ -92,7 +92,7 @@ impl RunLog {
         let created_before = self.runtime.registered_timers();
         self.runtime.enter(Owner::WORLD, || apply(&command))?;
         self.last_active = now;
-        self.cues.push(cue);
+        self.script_contexts.push(context);
         self.commands.push(TimedCommand { fired: self.fired, time_ns: now.as_nanos(), command });
         self.runtime.run_ready();
         self.starts.push(StepStart {

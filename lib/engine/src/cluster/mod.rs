@@ -5,11 +5,11 @@
 //! `tests/other_application.rs` is a small example.
 
 mod causes;
-pub(crate) mod cue;
 mod film;
 mod log;
 mod message_history;
 mod recording;
+pub(crate) mod script_context;
 
 use std::fmt::Debug;
 

@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 
 use super::subject::Subject;
 use super::{MeasuredReplay, ReplayEvent, ReplayOutcome};
-use crate::cluster::cue::{Cue, EventWait};
+use crate::cluster::script_context::{EventWait, ScriptContext};
 use crate::cluster::{RunOptions, SimulatedCluster, TimedCommand};
 use crate::command::Command;
 use crate::difference::RunSummary;
@@ -137,10 +137,10 @@ impl<O: RunOptions> ReplayPlan<O> {
         let events = run.log().major_events_since(0);
         let phase_ends = phase_ends(&events);
         let mut failed_leader = None;
-        let plan = |(timed, cue): (&TimedCommand, &Option<Cue>)| {
+        let plan = |(timed, context): (&TimedCommand, &Option<ScriptContext>)| {
             let failed = leader_hit_by(&timed.command, timed.time_ns, &events);
             let leads = || Some(RoleSelector::Leads(*failed.as_ref()?.led.first()?));
-            let role = cue.as_ref().map_or_else(leads, |cue| cue.role);
+            let role = context.as_ref().map_or_else(leads, |context| context.role);
             let binding = timed
                 .command
                 .clone()
@@ -157,12 +157,12 @@ impl<O: RunOptions> ReplayPlan<O> {
                 message,
                 command: Some(command),
                 led,
-                events: cue.iter().flat_map(|cue| cue.waits.clone()).collect(),
+                events: context.iter().flat_map(|context| context.waits.clone()).collect(),
                 ..Default::default()
             }
         };
         let commands: Vec<PlannedCommand> =
-            run.log().commands().iter().zip(&run.log().cues).map(plan).collect();
+            run.log().commands().iter().zip(&run.log().script_contexts).map(plan).collect();
         let last = commands.last().map_or(0, |command| command.time_ns);
         let run_on_ns = run.log().time().as_nanos() - last;
         let eventful_ns = last_finding_ns(run).saturating_sub(last);

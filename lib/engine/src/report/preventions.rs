@@ -28,7 +28,7 @@ const HEADS: [&str; 10] = [
 ];
 
 /// The same seeds without and with a change.
-struct Trial {
+struct BeforeAndAfter {
     measure: Countermeasure,
     before: Runs,
     after: Runs,
@@ -51,7 +51,7 @@ struct Runs {
     open_ns: u64,
 }
 
-impl Trial {
+impl BeforeAndAfter {
     /// A seed counts only if no command was refused on either side.
     fn of(Prevention { measure, before, after }: &Prevention) -> Self {
         let pairs = before
@@ -98,15 +98,15 @@ pub(super) fn section(
     search: Option<&CauseSearch>,
     facts: &Facts,
 ) -> Option<ReportSection> {
-    let tried: Vec<Trial> = tried.iter().map(Trial::of).collect();
+    let tried: Vec<BeforeAndAfter> = tried.iter().map(BeforeAndAfter::of).collect();
     let before = tried.iter().map(|one| &one.before).max_by_key(|before| before.summary.counted)?;
-    let mut sorted: Vec<&Trial> = tried.iter().collect();
+    let mut sorted: Vec<&BeforeAndAfter> = tried.iter().collect();
     let mut text = Vec::new();
     if search.is_some_and(CauseSearch::is_too_rare) {
         text.push("The failure is so rare that a row without it can be chance.".into());
     } else if let Some(symptom) = search.map(CauseSearch::symptom) {
         // A change proves little if most seeds cannot run with it.
-        let helps = |one: &Trial| {
+        let helps = |one: &BeforeAndAfter| {
             2 * one.after.summary.counted > before.summary.counted && helps(symptom, one)
         };
         sorted.order_by_key(|one| if helps(one) { harm(symptom, &one.after) } else { u64::MAX });
@@ -129,7 +129,7 @@ pub(super) fn section(
     if !facts.slowdowns.is_empty() {
         text.push("The runs are not compared by throughput: a change that shortens waits or outages can leave it low.".into());
     }
-    text.extend(sorted.iter().filter_map(|Trial { measure, after, refusal, .. }| {
+    text.extend(sorted.iter().filter_map(|BeforeAndAfter { measure, after, refusal, .. }| {
         let seeds = counted(after.summary.refused.into(), "seed");
         Some(format!(
             "With \"{}\", the script stopped in {seeds}, first with this error: {}.",
@@ -147,7 +147,7 @@ pub(super) fn section(
         before.summary.counted + before.summary.refused
     ));
     let mut table = vec![HEADS.map(Into::into).into(), row("unchanged", before, "")];
-    table.extend(sorted.iter().map(|Trial { measure, after, .. }| {
+    table.extend(sorted.iter().map(|BeforeAndAfter { measure, after, .. }| {
         let only = if measure.needs_planned_work() { " (only for planned work)" } else { "" };
         row(&(measure.name.clone() + only), after, &measure.cost)
     }));
@@ -182,7 +182,7 @@ fn failures(symptom: Symptom, runs: &Runs) -> Option<u32> {
 
 /// Whether a change removes more than a quarter of the harm, causes nothing worse, and does not get there by
 /// dropping a requested split, move, merge or drain.
-fn seems_to_help(symptom: Symptom, Trial { before, after, .. }: &Trial) -> bool {
+fn seems_to_help(symptom: Symptom, BeforeAndAfter { before, after, .. }: &BeforeAndAfter) -> bool {
     let is_safe = (after.summary.violated, after.summary.unrecovered)
         <= (before.summary.violated, before.summary.unrecovered);
     let does_less = after.unfinished.iter().any(|(command, count)| {
@@ -199,24 +199,26 @@ fn seems_to_help(symptom: Symptom, Trial { before, after, .. }: &Trial) -> bool 
         && harm(symptom, after) < harm(symptom, before) / 4 * 3
 }
 
-fn helps(symptom: Symptom, trial @ Trial { before, after, .. }: &Trial) -> bool {
+fn helps(symptom: Symptom, one @ BeforeAndAfter { before, after, .. }: &BeforeAndAfter) -> bool {
     // With few seeds, a small difference in failures can be random.
     let interval =
         |runs: &Runs| Some(ConfidenceInterval::of(failures(symptom, runs)?, runs.summary.counted));
     let is_clear =
         interval(after).zip(interval(before)).is_none_or(|(after, before)| after.high < before.low);
-    is_clear && seems_to_help(symptom, trial)
+    is_clear && seems_to_help(symptom, one)
 }
 
 /// `helpful` has the best change first.
-fn advice(symptom: Symptom, helpful: &[&Trial]) -> Vec<String> {
-    let describe =
-        |one: &Trial| format!("\"{}\" helps most: {}.", one.measure.name, effect(symptom, one));
+fn advice(symptom: Symptom, helpful: &[&BeforeAndAfter]) -> Vec<String> {
+    let describe = |one: &BeforeAndAfter| {
+        format!("\"{}\" helps most: {}.", one.measure.name, effect(symptom, one))
+    };
     if symptom == Symptom::Failure(Question::Violation) {
         // A violation needs a certain order of events. A change that only alters the order hides it, but does not fix
         // it. Only quorum reads fix stale reads.
-        let is_cure = |one: &&Trial| one.measure.prevents_stale_reads() && one.before.stale > 0;
-        let (cures, others): (Vec<&Trial>, Vec<&Trial>) =
+        let is_cure =
+            |one: &&BeforeAndAfter| one.measure.prevents_stale_reads() && one.before.stale > 0;
+        let (cures, others): (Vec<&BeforeAndAfter>, Vec<&BeforeAndAfter>) =
             helpful.iter().copied().partition(is_cure);
         let names: Vec<String> =
             others.iter().map(|one| format!("\"{}\"", one.measure.name)).collect();
@@ -242,7 +244,7 @@ fn advice(symptom: Symptom, helpful: &[&Trial]) -> Vec<String> {
     }
 }
 
-fn effect(symptom: Symptom, Trial { before, after, .. }: &Trial) -> String {
+fn effect(symptom: Symptom, BeforeAndAfter { before, after, .. }: &BeforeAndAfter) -> String {
     let all = after.summary.counted;
     let runs = |what: &str, count: fn(&ReplaySummary) -> u32| {
         let [after, before] = [after, before].map(|runs| count(&runs.summary));
@@ -338,7 +340,10 @@ mod tests {
         let helps = |after| {
             let tried =
                 Prevention { measure: Countermeasure::default(), before: runs(2_000, 0), after };
-            helps(Symptom::Failure(Question::Outage { least_ns: 1_000 }), &Trial::of(&tried))
+            helps(
+                Symptom::Failure(Question::Outage { least_ns: 1_000 }),
+                &BeforeAndAfter::of(&tried),
+            )
         };
         assert!(helps(runs(1_000, 0)));
         assert!(!helps(runs(1_950, 0)));

@@ -45,7 +45,7 @@ pub(crate) use format::ScriptWriter;
 pub(crate) use runner::{CAUGHT_UP, HANDS_OVER, NextStep, PHASE_END, ScriptRunner};
 use serde::{Deserialize, Serialize};
 
-pub use crate::cluster::cue::{EventMatcher, RoleSelector};
+pub use crate::cluster::script_context::{EventMatcher, RoleSelector};
 use crate::cluster::{Recording, RunOptions, SimulatedCluster};
 use crate::command::Command;
 use crate::error::{Error, ScriptError};

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use super::{MessageMatcher, NodeBinding, ONLY_SHARD, ROLE_ONLY, RoleSelector, Script, ScriptStep};
 use crate::cluster::SimulatedCluster;
-use crate::cluster::cue::{Cue, EventWait};
+use crate::cluster::script_context::{EventWait, ScriptContext};
 use crate::command::Command;
 use crate::error::ScriptError;
 use crate::id::NodeId;
@@ -144,9 +144,11 @@ impl ScriptRunner {
     pub(crate) fn next_step(&mut self, simulation: &impl SimulatedCluster) -> NextStep {
         let next = self.find_next_step(simulation);
         if let NextStep::Run(ScriptStep { command: Some(_), cast, .. }) = &next {
-            let cue =
-                Cue { role: cast.map(|cast| cast.is), waits: std::mem::take(&mut self.waits) };
-            simulation.log().next_cue.set(Some(cue));
+            let context = ScriptContext {
+                role: cast.map(|cast| cast.is),
+                waits: std::mem::take(&mut self.waits),
+            };
+            simulation.log().next_script_context.set(Some(context));
         }
         next
     }

@@ -138,8 +138,8 @@ impl Source<'_> {
             working.iter().copied().filter(|it| passes(*own, *it) && passes(*it, *own)).collect()
         };
         let has_cut = self.view.links.iter().any(|link| link.cut);
-        let claim = if has_cut { "voters work together" } else { "voters are working" };
-        (working.iter().map(reached).max_by_key(Vec::len).unwrap_or_default(), claim)
+        let text = if has_cut { "voters work together" } else { "voters are working" };
+        (working.iter().map(reached).max_by_key(Vec::len).unwrap_or_default(), text)
     }
 
     fn works(&self, replica: &ReplicaView) -> bool {

@@ -80,7 +80,7 @@ pub struct ClientSnapshot {
     pub client: ClientStatus,
     /// The position of its request in a node's queue; 0 while the request is served, `None` while it is in
     /// flight.
-    pub turn: Option<u32>,
+    pub queue_position: Option<u32>,
     /// The node next to the client, if any.
     pub home: Option<NodeId>,
 }
@@ -270,14 +270,14 @@ impl ClusterHistory {
 
     /// A client without its routes.
     fn client_view(&self, client: &ClientSnapshot, now: Time) -> ClientView {
-        let ClientSnapshot { id, client, turn, home } = client;
+        let ClientSnapshot { id, client, queue_position, home } = client;
         let activity = &client.activity;
         let pending = activity.pending.map(|p| format!("{} {}", p.operation.verb(), p.key));
         ClientView {
             id: id.0,
             routes: Vec::new(),
             target: activity.asked_node.filter(|_| pending.is_some()).map(|node| node.0),
-            queue_position: *turn,
+            queue_position: *queue_position,
             pending: pending.unwrap_or_default(),
             attempts: activity.attempts,
             last_error: activity.last_failure.map(|failed| failed.to_string()).unwrap_or_default(),

@@ -76,7 +76,7 @@ struct Cause {
     text: String,
     before: Option<u64>,
     /// Whether a node finished serving a request. A node serves one client at a time.
-    is_turn: bool,
+    has_served: bool,
 }
 
 impl Cause {
@@ -86,7 +86,7 @@ impl Cause {
     }
 
     fn after(text: String, before: Option<u64>) -> Self {
-        Self { text, before, is_turn: false }
+        Self { text, before, has_served: false }
     }
 }
 
@@ -169,21 +169,21 @@ impl RunLog {
                 }
                 break;
             }
-            let Cause { text, mut before, is_turn } = self.cause(start, &first, &effect, shard);
+            let Cause { text, mut before, has_served } = self.cause(start, &first, &effect, shard);
             causes.extend((!text.is_empty()).then(|| view(&first, text)));
             if let EventKind::MessageSent { from: Endpoint::Node(node), .. } = effect.kind
-                && is_turn
+                && has_served
             {
                 origin = origin.or_else(|| self.oldest_request(node, first.seq));
             }
             // Work can join a flush that unrelated work started earlier.
             let is_flush = matches!(start.trigger, Trigger::Work(_)) && !is_message;
-            if is_flush || is_turn {
+            if is_flush || has_served {
                 before = before.and_then(|before| self.work_of_shard(before, &first, shard));
                 is_after_timer = true;
             }
             let has_joined = |at| is_flush && before.is_some_and(|before| before < at);
-            let is_news = is_message || is_turn || only_waited(&effect.kind);
+            let is_news = is_message || has_served || only_waited(&effect.kind);
             let news = origin.and_then(|origin| self.news_of_campaign(&effect, origin));
             next = if let Some(news) = news.filter(|at| has_joined(*at) && *at < first.seq) {
                 self.kept_event(news)
@@ -313,17 +313,17 @@ impl RunLog {
         let took = first.time.since(step.time);
         let serves =
             |timer| self.starts.with_timer(timer).is_some_and(|step| step.serving_timer == timer);
-        let is_turn = matches!(start.trigger, Trigger::Sleep(timer) if serves(timer));
+        let has_served = matches!(start.trigger, Trigger::Sleep(timer) if serves(timer));
         let text = match start.trigger {
             _ if took <= YIELD_MAX => String::new(),
             Trigger::Work(timer) => {
                 let began = self.starts.with_timer(timer).map_or(step.time, |step| step.time);
                 format!("{actor} flushed its disk in {}", format_duration(first.time.since(began)))
             }
-            _ if !is_turn => format!("{actor} had waited for {}", format_duration(took)),
+            _ if !has_served => format!("{actor} had waited for {}", format_duration(took)),
             _ => format!("{actor} finished serving a request after {}", format_duration(took)),
         };
-        Cause { text, before: Some(step.event), is_turn }
+        Cause { text, before: Some(step.event), has_served }
     }
 
     /// If `end` is the end of a flush: the last input for the replica of `effect`, unless that came before `begin`.

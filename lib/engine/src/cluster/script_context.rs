@@ -6,7 +6,7 @@ use crate::id::{NodeId, ShardId};
 
 /// How a script gave a command.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Cue {
+pub(crate) struct ScriptContext {
     /// The role by which it named the command's node.
     pub(crate) role: Option<RoleSelector>,
     /// The events for which it has waited since its previous command.
