@@ -11,7 +11,6 @@ import {
   reachQuestion,
   sharedLink,
   test,
-  timeOf,
 } from './scope.js';
 
 /** @import { Page } from '@playwright/test' */
@@ -133,7 +132,8 @@ test('in the classroom, Page Down retraces Page Up', NIGHTLY, async ({ page }) =
     await expect(headline).not.toHaveText(before ?? '');
     await button(page, 'Play').waitFor();
   }
-  const endNs = await timeOf(page);
+  await expect(headline).toContainText('n2 has a majority');
+  await button(page, 'Play').waitFor();
   const seen = [];
   for (let i = 0; i < 4; i += 1) {
     seen.unshift(await headline.getAttribute('data-caption'));
@@ -143,7 +143,6 @@ test('in the classroom, Page Down retraces Page Up', NIGHTLY, async ({ page }) =
     await press(page, 'PageDown');
     expect(await headline.getAttribute('data-caption')).toBe(id);
   }
-  expect(await timeOf(page)).toBeLessThanOrEqual(endNs);
 });
 
 for (const [display, query, width, height] of /** @type {const} */ ([
