@@ -138,11 +138,11 @@ fn a_damaged_recording_is_rejected_with_the_reason() {
     backwards.end.fired = 0;
     backwards.commands[0].fired = 10;
     for (damaged, says) in [
-        (cut, "EOF"),
+        (cut, "its end is missing"),
         (&foreign, "open it with the build that made it"),
         (&edited, "next_face"),
         (&backwards.to_text(), "lies before it"),
-        ("hello", "expected value"),
+        ("hello", "it is damaged in line 1"),
     ] {
         let error = Recording::from_text(damaged).expect_err("it is damaged").to_string();
         assert!(error.contains(says), "{error}");

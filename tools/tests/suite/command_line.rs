@@ -195,7 +195,7 @@ fn a_mistake_in_a_script_is_named_with_its_line() {
         ("crash n9", "line 1: there is no n9"),
         ("# nothing\n", "it has neither a recording nor a command"),
         ("{\"build\":", "this recording cannot be read"),
-        ("[Slides](a.html)\n\n```run\ncraash n1\n```", "line 4: there is no command \"craash\""),
+        ("[Slides](a.html)\n\n```run\nheal\n```", "line 3: each run block needs a heading"),
     ] {
         let (code, output, errors) = run(script.as_bytes(), &[]);
         assert_eq!(code, Some(2), "{errors}");
