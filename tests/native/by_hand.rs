@@ -206,3 +206,12 @@ fn command_at_random(seeds: impl Iterator<Item = u64>) {
     assert!(failures.is_empty(), "{}", failures.join("\n"));
     assert!(comparisons > 0);
 }
+
+/// The steps of the split are the headline for a second. The first phase's sentence must not return after them.
+#[test]
+fn the_headline_knows_of_a_split_by_hand() {
+    let session = play(&Options::default(), "phase 1; wait 1 s; split shard_a 60; wait 3 s");
+    let (_, commentary) = Simulation::narrated_view(&session, false);
+    let headline = &commentary.steps.last().expect("there is a headline").caption;
+    assert!(headline.statement.is_some(), "{}", headline.text);
+}

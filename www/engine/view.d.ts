@@ -1785,6 +1785,8 @@ export type StepCaption = {
   holdsNs: number | null,
   /** Whether playback stops at that moment, because the reader may want to act. */
   awaitsReader: boolean,
+  /** A sentence to add if the reader may time a node out; empty for none. */
+  electionHint: string,
   /** What the stage shows of its subject now. Only the headline has this, and the other steps of its instant. */
   focus: Focus | null,
   /** The name and the question of the lesson that explains it. */

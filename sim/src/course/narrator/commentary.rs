@@ -102,6 +102,8 @@ pub struct StepCaption {
     pub holds_ns: Option<u64>,
     /// Whether playback stops at that moment, because the reader may want to act.
     pub awaits_reader: bool,
+    /// A sentence to add if the reader may time a node out; empty for none.
+    pub election_hint: &'static str,
     /// What the stage shows of its subject now. Only the headline has this, and the other steps of its instant.
     pub focus: Option<Focus>,
     /// The name and the question of the lesson that explains it.
@@ -207,6 +209,7 @@ impl Line {
             nodes: sentence.iter().flat_map(|it| it.nodes.iter()).map(|it| it.0).collect(),
             holds_ns: told.map_or(self.caption.shown_ns, |told| told.holds_at.map(Time::as_nanos)),
             awaits_reader: false,
+            election_hint: sentence.map_or("", |it| it.election_hint),
             focus,
             why: None,
             deviation: sentence.and_then(|it| it.deviation),

@@ -21,9 +21,10 @@ pub(super) fn election(shard: ShardId, step: &ElectionStep) -> Sentence {
         .shows(Subject::Log(shard)),
         ElectionStep::Held(nodes) => Sentence::new(
             Topic::Held,
-            format!("{} no leader. **Click a timer** to start an election.", nodes.and("hears", "hear")),
+            format!("{} no leader.", nodes.and("hears", "hear")),
             "The timers are held, so no node times out by itself. Until one does and wins, writes wait.",
         )
+        .hints(super::CLICK_A_TIMER)
         .shows(Subject::Log(shard)),
         ElectionStep::HalfLost(node) => Sentence::new(
             Topic::HalfLost,
@@ -116,12 +117,15 @@ fn vote(voter: NodeId, candidate: NodeId, refusal: Option<NoVote>) -> Sentence {
 }
 
 fn not_won(node: NodeId, shard: ShardId, is_held: bool) -> Sentence {
-    let say = match is_held {
-        true => format!("{node} has **not** won. Click a timer to try the next term."),
-        false => format!("{node} has **not** won an election in {shard}."),
+    let (say, hint) = match is_held {
+        true => (format!("{node} has **not** won."), "Click a timer to try the next term."),
+        false => (format!("{node} has **not** won an election in {shard}."), ""),
     };
     let more = "A candidate needs the votes of a majority, its own included. It can try again in the next term.";
-    Sentence::new(Topic::NotWon, say, more).shows(Subject::Votes(shard, node)).decisive()
+    Sentence::new(Topic::NotWon, say, more)
+        .hints(hint)
+        .shows(Subject::Votes(shard, node))
+        .decisive()
 }
 
 fn mismatch(shard: ShardId, Mismatch { node, index, has_other, .. }: Mismatch) -> Sentence {

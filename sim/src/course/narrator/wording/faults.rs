@@ -90,10 +90,11 @@ pub(super) fn background(step: Background) -> Sentence {
             Topic::Crash,
             match step {
                 Background::Crashed(_) => format!("**{node} crashes**, and keeps only what its disk has flushed."),
-                _ => format!("{node} crashes, and no node leads. **Click a timer** to start an election."),
+                _ => format!("{node} crashes, and no node leads."),
             },
             "Acknowledged writes are safe, because a majority has flushed them. A leader forgets that it led.",
         )
+        .hints(if matches!(step, Background::Crashed(_)) { "" } else { super::CLICK_A_TIMER })
         .in_tikv("store down")
         .shows(voters)
         .on([node]),

@@ -43,8 +43,12 @@ pub(super) struct Sentence {
     pub(super) hold: Hold,
     /// Whether a person who holds the timers may want to act at this very moment.
     pub(super) is_decisive: bool,
+    /// What a person can do next, if they may time a node out. The text itself names no control.
+    pub(super) election_hint: &'static str,
     pub(super) deviation: Option<Deviation>,
 }
+
+const CLICK_A_TIMER: &str = "**Click a timer** to start an election.";
 
 /// When the picture of a sentence is clearest. The page shows the sentence, plays up to there, and then holds.
 #[derive(Clone, Copy)]
@@ -67,6 +71,7 @@ impl Sentence {
             entries: Vec::new(),
             hold: Hold::After(Duration::ZERO),
             is_decisive: false,
+            election_hint: "",
             deviation: None,
         }
     }
@@ -110,6 +115,10 @@ impl Sentence {
 
     fn decisive(self) -> Self {
         Self { is_decisive: true, ..self }
+    }
+
+    fn hints(self, election_hint: &'static str) -> Self {
+        Self { election_hint, ..self }
     }
 
     fn shows_in_flight(self, subject: Subject) -> Self {
