@@ -25,7 +25,7 @@ import { SPEEDS } from './engine/pacing.js';
 import { sentenceOf } from './format.js';
 import { whenNearWindow } from './in-view.js';
 import { Loop } from './loop.js';
-import { selectionFor } from './selection.js';
+import { selectionFor } from './model/selection.js';
 import { Session } from './session.js';
 import { pageSource } from './source.js';
 import { Store } from './state.js';

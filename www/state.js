@@ -2,9 +2,9 @@
 
 import { chooseActivity } from './activity/choose.js';
 import { PHASES } from './activity/phases.js';
-import { toMark, violationEvent } from './marks.js';
 import { shownCaptions } from './model/headline.js';
-import { updatedSelection } from './selection.js';
+import { toMark, violationEvent } from './model/marks.js';
+import { updatedSelection } from './model/selection.js';
 
 /** @import { Caption, MarkedEvent, Report, RunState, State, View, Violation } from './types.d.ts' */
 
@@ -35,12 +35,13 @@ function insert(list, item) {
  * caption links to.
  * @param {Caption[]} seen
  * @param {Caption[]} captions
+ * @param {number} seenNs the time of their view
  */
-function withCaptions(seen, captions) {
+function withCaptions(seen, captions, seenNs) {
   const all = new Map(seen.map((caption) => [caption.id, caption]));
   for (const caption of captions.filter(({ isListed = true }) => isListed)) {
     const isComplete = !caption.statement && caption.holdsNs !== null;
-    if (isComplete || !all.has(caption.id)) all.set(caption.id, caption);
+    if (isComplete || !all.has(caption.id)) all.set(caption.id, { ...caption, seenNs });
   }
   return [...all.values()].sort((a, b) => (a.shownNs ?? 0) - (b.shownNs ?? 0)).slice(-CAPTIONS_MAX);
 }
@@ -70,6 +71,7 @@ function emptyRun() {
     canUndo: false,
     hasCommanded: false,
     hasReadOn: false,
+    isWorkDone: false,
     nextSentenceNs: null,
     isLagging: false,
     isRunningScript: false,
@@ -175,7 +177,7 @@ export class Store {
     const { playing, isLagging, headNs, isRunningScript, scriptError, commandCount } = report;
     state.nextSentenceNs = report.nextSentenceNs ?? null;
     if (scriptError) state.problem = scriptError;
-    state.seenCaptions = withCaptions(state.seenCaptions, shownCaptions(report));
+    state.seenCaptions = withCaptions(state.seenCaptions, shownCaptions(report), view?.timeNs ?? 0);
     const patch = { view, playing, isLagging, headNs, isRunningScript, commandCount, seekingNs: 0 };
     Object.assign(state, patch);
     this.#derive();
@@ -209,13 +211,16 @@ export class Store {
     const [before, now] = [this.state.branches, branches].map((all) =>
       all.find((it) => it.current),
     );
-    // Past statements are only in this list. A new branch shares those before its start.
+    // Past statements are only in this list. A new branch shares those before its start. A later command can make
+    // a statement about an earlier time, so for statements it counts when they were seen.
     const sharedNs = now && now.parent === before?.id ? now.fromNs : 0;
     Object.assign(this.state, {
       events: [],
       marks: [],
       phaseEndNs: [],
-      seenCaptions: this.state.seenCaptions.filter(({ shownNs }) => (shownNs ?? 0) < sharedNs),
+      seenCaptions: this.state.seenCaptions.filter(
+        (it) => ((it.statement ? it.seenNs : it.shownNs) ?? 0) < sharedNs,
+      ),
     });
     this.state.caption = NEWEST_CAPTION;
     this.#mark(marks);

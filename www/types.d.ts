@@ -97,8 +97,8 @@ export type Simulator = Pick<
   | 'submit'
 >;
 
-/** A caption of the view, or a step that the narrator has told. */
-export type Caption = ViewCaption & Partial<StepCaption>;
+/** A caption of the view, or a step that the narrator has told. The store adds when the page has seen it. */
+export type Caption = ViewCaption & Partial<StepCaption & { seenNs: number }>;
 /** What ends playback: the user, the end of a phase, or the answer to a command. */
 export type PlaybackEnd = 'pause' | 'phaseEnd' | 'answer';
 
@@ -199,7 +199,7 @@ export interface Report {
   /** Likewise. */
   canUndo?: boolean;
 }
-/** Where the reader is: see saved-run.js. */
+/** Where the reader is: see model/saved-run.js. */
 export type SavedRun = NonNullable<RunState['saved']> &
   Pick<RunState, 'startOptions' | 'isWaiting'> & { bookmark: Bookmark };
 /** Where a run opens. A link that was written by hand names only a time, and some name no moment at all. */
@@ -285,10 +285,12 @@ export interface RunState {
   willPause: boolean;
   /** Whether a command or a script of the reader lies before this moment. */
   canUndo: boolean;
-  /** Whether the reader has given a command in this run. The commands in a link are somebody else's. */
+  /** Whether the reader has given a command in this run, while its goal was not met. A link has somebody else's. */
   hasCommanded: boolean;
   /** Whether the reader has gone forward in this run, with the main button, Play, or a click on the text. */
   hasReadOn: boolean;
+  /** Whether the student has answered or solved each task of the homework. */
+  isWorkDone: boolean;
   /** Until when the headline stays; `null` if that is unknown. */
   nextSentenceNs: number | null;
   /** Whether the machine is too slow for the chosen speed. */

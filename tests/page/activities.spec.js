@@ -202,8 +202,14 @@ test(
     await page.evaluate(() => localStorage.clear());
     await open(page, hash);
     await expect(page.getByTestId('verdict')).toContainText('Solved');
+    await button(page, 'Crash n3').click();
+    await expect(page.getByTestId('verdict')).toContainText('Solved in 5');
     await settle(page);
     expect(await ticks(page)).toBeNull();
+    await button(page, 'Repeat my moves with the rule on').click();
+    await page.getByTestId('detour').waitFor();
+    await sharedLink(page);
+    await expect(page.locator('#share-link')).toContainText('not the copy on screen');
   },
 );
 
@@ -319,4 +325,44 @@ test('the Script tab scrolls to the line of a mistake', NIGHTLY, async ({ page }
   const middle = () =>
     editor.evaluate((it) => (it.scrollTop + it.clientHeight / 2) / it.scrollHeight);
   await expect.poll(middle, { timeout: 10_000 }).toBeCloseTo(0.5, 1);
+});
+
+test('Page Down retraces Page Up after a fault in the four phases', NIGHTLY, async ({ page }) => {
+  await open(page);
+  const headline = page.locator('#headline');
+  await button(page, 'Crash n1').click();
+  await expect(headline).toContainText('took over');
+  await button(page, 'Play').waitFor();
+  for (const key of ['PageUp', 'PageUp', 'PageDown', 'PageDown']) await press(page, key);
+  await expect(headline).toContainText('took over');
+  await expect(page.getByTestId('branches')).toBeHidden();
+});
+
+test(
+  'a homework is not ticked at its end, and Page Up leaves its goals',
+  NIGHTLY,
+  async ({ page }) => {
+    await open(page, '?speed=10#scenario=sheet');
+    await page.getByLabel('Your name').fill('s1');
+    await button(page, 'Begin').click();
+    await button(page, 'Make two logs disagree').click();
+    await expect(page).toHaveURL(/sheet\.8$/);
+    await press(page, 'PageUp');
+    await expect(page).toHaveURL(/sheet\.7$/);
+    expect(await ticks(page)).toBeNull();
+  },
+);
+
+test('Page Up passes over the sentences of an undone command', NIGHTLY, async ({ page }) => {
+  await open(page, '?speed=100#scenario=classroom');
+  const headline = page.locator('#headline');
+  await button(page, 'Crash n1').click();
+  await expect(headline).toContainText('no node leads');
+  await button(page, 'Play').waitFor();
+  await page.getByRole('switch', { name: 'Hold timers' }).click();
+  await expect(page.locator('#captions')).toContainText('had no working');
+  await button(page, 'Undo').click();
+  await expect(headline).toContainText('no node leads');
+  await press(page, 'PageUp');
+  await expect(headline).toContainText('timers are held');
 });

@@ -120,6 +120,16 @@ test('a step back before the reader’s turn keeps the moves, and leads back to 
   await expect(verdictOf(page)).toContainText('1 move so far');
 });
 
+test('a sentence names timers only if the exercise has them', { tag: '@nightly' }, async ({
+  page,
+}) => {
+  await open(page, '?speed=10#scenario=forgetful-voter');
+  await play(page, ['Crash n1']);
+  await button(page, 'Crash n3').click();
+  await expect(page.locator('#headline')).toContainText('no node leads');
+  expect(await page.locator('#headline').textContent()).not.toContain('timer');
+});
+
 test('an exercise offers only its tools, and refuses others', { tag: '@nightly' }, async ({
   page,
 }) => {

@@ -5,11 +5,13 @@ import {
   drag,
   expect,
   open,
+  openTab,
   PLACEMENT,
   placement,
   reachPhase,
   runPhases,
   test,
+  timeOf,
 } from './scope.js';
 
 const NIGHTLY = { tag: '@nightly' };
@@ -43,18 +45,24 @@ test('one Undo takes back all phases of one click', NIGHTLY, async ({ page }) =>
   await expect.poll(() => placement(page), SOON).toEqual(PLACEMENT[1]);
 });
 
-test('Undo of a dragged crown returns to the sentence before it', NIGHTLY, async ({ page }) => {
-  await open(page);
-  await runPhases(page, 2);
-  const headline = page.locator('#headline');
-  const before = (await headline.textContent()) ?? '';
-  await drag(page, 'shard_b on n1', 2, { isCrown: true });
-  await expect.poll(async () => (await placement(page)).shard_b).toBe('F L F – –');
-  await button(page, 'Play').waitFor();
-  await button(page, 'Undo').click();
-  await expect.poll(() => placement(page)).toEqual(PLACEMENT[2]);
-  await expect(headline).toHaveText(before, SOON);
-});
+test(
+  'Undo of a dragged crown shows no sentence about the time before a split',
+  NIGHTLY,
+  async ({ page }) => {
+    await open(page);
+    await openTab(page, 'Script');
+    await page.locator('#script-text').fill('split shard_a 60\nwait 3 s');
+    await button(page, 'Run it now').click();
+    await expect.poll(() => timeOf(page)).toBeGreaterThan(5e9);
+    await expect(button(page, 'Play')).toBeVisible();
+    await drag(page, 'shard_b on n1', 2, { isCrown: true });
+    await expect.poll(async () => (await placement(page)).shard_b).toBe('F L F – –');
+    await button(page, 'Play').waitFor();
+    await button(page, 'Undo').click();
+    await expect.poll(() => placement(page)).toEqual(PLACEMENT[2]);
+    await expect(page.locator('#headline')).not.toContainText('all 200 keys', SOON);
+  },
+);
 
 test(
   'Undo brings back a deleted branch, and so does Back after later commands',

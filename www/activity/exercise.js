@@ -11,15 +11,22 @@ const goalAhead = ({ article, commentary }) => goalOf(article, commentary?.lesso
 /** @param {State} state */
 const openGoal = (state) => state.article?.sections[openGoalOf(state)]?.goal;
 
+/** @param {State} state */
+export const hasNoMoves = ({ detour, saved }) => (detour?.left ?? saved)?.isUnchanged;
+/** @param {State} state */
+export const aboutDetour = ({ detour }) =>
+  detour ? 'It opens your own run, and not the copy on screen. ' : '';
+
 /** @type {ReaderActivity} */
 export const EXERCISE = {
   ...LESSON,
   kind: 'exercise',
+  needsText: true,
   isComplete: ({ verdict, hasCommanded }) => Boolean(verdict?.isSolved) && hasCommanded,
   aboutLink(state) {
-    if (state.saved?.isUnchanged) return LESSON.aboutLink(state);
     const shows = state.verdict?.isSolved ? ', so it shows your solution' : ' too';
-    return { text: `It has your moves${shows}.`, offersStart: true };
+    const text = hasNoMoves(state) ? LESSON.aboutLink(state).text : `It has your moves${shows}.`;
+    return { text: aboutDetour(state) + text, offersStart: true };
   },
   continuation: (state) =>
     openGoal(state) && !state.isRunningScript ? 'effect' : LESSON.continuation(state),

@@ -1,14 +1,14 @@
 // The four phases, and the faults that follow them. A run without a script or a lesson is always this activity.
 
-import { awaitsRecovery } from '../effect.js';
 import { nextPhaseOf, ownCutOf } from '../model/cut.js';
-import { lacksQuorum } from '../model/headline.js';
-import { thirdReplicaOf } from '../moves.js';
-import { remediesFor } from '../view/remedy.js';
-import { holdsTimersByHand, letTimePass, RUN, toNextUnit, toResult } from './run.js';
+import { awaitsRecovery } from '../model/effect.js';
+import { lacksQuorum, sentenceBeside } from '../model/headline.js';
+import { thirdReplicaOf } from '../model/moves.js';
+import { remediesFor } from '../model/remedy.js';
+import { holdsTimersByHand, letTimePass, NEXT_SENTENCE, RUN, toNextUnit, toResult } from './run.js';
 
 /** @import { Action, ReaderActivity, State, View } from '../types.d.ts' */
-/** @import { Remedy } from '../view/remedy.js' */
+/** @import { Remedy } from '../model/remedy.js' */
 
 /** A phase that takes more virtual time than this is waiting for something. The last three need a tenth of a second. */
 const PHASE_NS = 2e9;
@@ -28,6 +28,9 @@ export const PHASES = {
     const { view, commentary } = state;
     if (!view) return { type: 'none', label: 'Next phase', about: '' };
     if (holdsTimersByHand(state)) return letTimePass(state);
+    // After steps back through the sentences of a fault, any other action would open a branch.
+    const retraces = state.caption.id !== '' && sentenceBeside(state, 1)?.phase === 0;
+    if (retraces && !state.playing) return NEXT_SENTENCE;
     const remedies = remediesFor(view, commentary);
     return view.phase.running > 0
       ? duringPhase(state, view, remedies)

@@ -1,7 +1,7 @@
 // What all activities have in common: a run that the reader can change. Each activity overrides a part of it.
 
-import { awaitsRecovery } from '../effect.js';
 import { nextPhaseOf } from '../model/cut.js';
+import { awaitsRecovery } from '../model/effect.js';
 import { sentenceBeside } from '../model/headline.js';
 import { unitOf } from '../model/lesson.js';
 

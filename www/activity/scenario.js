@@ -1,7 +1,7 @@
 // A script that plays by itself, from the gallery or from the reader.
 
 import { headlineOf } from '../model/headline.js';
-import { remediesFor } from '../view/remedy.js';
+import { remediesFor } from '../model/remedy.js';
 import { PHASES } from './phases.js';
 import { holdsTimersByHand, letTimePass, NEXT_SENTENCE, RUN, toNextUnit } from './run.js';
 

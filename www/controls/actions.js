@@ -2,9 +2,9 @@
 // action are checked here: the engine refuses any impossible command.
 
 import { FAULTS } from '../engine/faults.js';
-import { layoutOf } from '../moves.js';
-import { shardOf } from '../selection.js';
-import { buildWall, crossWall, sidesOf } from '../sides.js';
+import { layoutOf } from '../model/moves.js';
+import { shardOf } from '../model/selection.js';
+import { buildWall, crossWall, sidesOf } from '../model/sides.js';
 import { pageSource } from '../source.js';
 
 /** @import { Command, Effect, Link, Node, Replica, SceneDetails, Selection, Shard, View } from '../types.d.ts' */

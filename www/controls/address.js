@@ -2,7 +2,7 @@
 // and a scenario or a link to a moment for as long as the page shows it. Other parameters are left alone.
 
 import { SPEEDS } from '../engine/pacing.js';
-import { savedRunOf } from '../saved-run.js';
+import { savedRunOf } from '../model/saved-run.js';
 import { describeBookmark, openingOf, pack, readAddress, unpackRecording } from './links.js';
 import { offerVersion } from './versions.js';
 

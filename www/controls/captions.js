@@ -11,6 +11,7 @@ import {
   sentenceBeside,
   statementOf,
 } from '../model/headline.js';
+import { earlierRunOf } from '../model/lesson.js';
 
 /** @import { Session } from '../session.js' */
 /** @import { Store } from '../state.js' */
@@ -66,7 +67,8 @@ export class CaptionSteps {
     const { captions, index } = seenCaptions(state);
     const [nowNs, next] = [state.view?.timeNs ?? 0, sentenceBeside(state, by)];
     if (next) return this.show(next.id);
-    if (by < 0) return undefined;
+    if (by < 0)
+      return earlierRunOf(state) < 0 ? undefined : this.lesson?.show(earlierRunOf(state), false);
     const last = captions[index];
     const lacksFigures = last?.id === ENDING && momentOf(last, captions) > nowNs;
     return lacksFigures ? this.show(ENDING) : this.#playToNext();

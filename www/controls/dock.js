@@ -3,7 +3,7 @@
 import { buttonById, byId, setAttribute, setText } from '../dom.js';
 import { remember, remembered } from '../memory.js';
 import { isLarge } from '../model/display.js';
-import { selectionFor } from '../selection.js';
+import { selectionFor } from '../model/selection.js';
 
 /** @import { Store } from '../state.js' */
 /** @import { State, Tab } from '../types.d.ts' */

@@ -1,10 +1,10 @@
 // Moves a replica or a crown to another node: by a drag, or by a click on one of its targets.
 
 import { byId, setText } from '../dom.js';
-import { heldPieces, moveOf, thirdReplicaOf } from '../moves.js';
-import { selectionFor } from '../selection.js';
+import { heldPieces, moveOf, thirdReplicaOf } from '../model/moves.js';
+import { selectionFor } from '../model/selection.js';
 
-/** @import { Move } from '../moves.js' */
+/** @import { Move } from '../model/moves.js' */
 /** @import { Session } from '../session.js' */
 /** @import { Store } from '../state.js' */
 /** @import { Piece } from '../types.d.ts' */

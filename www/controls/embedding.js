@@ -2,7 +2,7 @@
 
 import { copy } from '../clipboard.js';
 import { byId, fieldOf } from '../dom.js';
-import { savedRunOf } from '../saved-run.js';
+import { savedRunOf } from '../model/saved-run.js';
 import { html, nothing, render } from '../vendor/lit-html.js';
 
 /** @import { Store } from '../state.js' */

@@ -1,6 +1,6 @@
 // The controls of the embedded page: full screen, and a link to the whole page at the current moment.
 
-import { savedRunOf } from '../saved-run.js';
+import { savedRunOf } from '../model/saved-run.js';
 import { html, render } from '../vendor/lit-html.js';
 import { drawFullScreenButton } from './full-screen.js';
 import { ParentPage } from './parent.js';

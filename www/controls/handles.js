@@ -3,8 +3,8 @@
 
 import { renderSvg } from '../dom.js';
 import { nodeName } from '../format.js';
-import { shardName } from '../selection.js';
-import { buildWall, removeWall, sidesOf } from '../sides.js';
+import { shardName } from '../model/selection.js';
+import { buildWall, removeWall, sidesOf } from '../model/sides.js';
 import { nothing, svg } from '../vendor/lit-html.js';
 
 /** @import { Session } from '../session.js' */

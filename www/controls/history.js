@@ -2,7 +2,7 @@
 // that the reader has changed is never replaced in its entry: the next run gets a new one.
 
 import { sentenceOf } from '../format.js';
-import { savedRunOf } from '../saved-run.js';
+import { savedRunOf } from '../model/saved-run.js';
 
 /** @import { Session } from '../session.js' */
 /** @import { Store } from '../state.js' */
@@ -116,6 +116,7 @@ export class BrowserHistory {
   /** Takes back the reader's last click that has changed the run, or has replaced it. */
   undo() {
     const [{ detour }, { runs, branches }] = [this.store.state, this.session];
+    this.store.set({ notice: '' });
     if (detour) return runs.reopen(detour.left);
     return this.#undoesEntry ? history.back() : branches.undo();
   }

@@ -92,6 +92,19 @@ export class Homework {
       this.#lookUp(article).catch(() => {});
     }
     if (this.hasBegun && verdict && verdict !== this.noted) this.#note(verdict);
+    const isWorkDone = this.hasBegun && this.openTasks(article).length === 0;
+    if (isWorkDone !== state.isWorkDone) this.store.set({ isWorkDone });
+  }
+
+  /**
+   * The numbers of the tasks that are neither answered nor solved.
+   * @param {Article} article
+   */
+  openTasks(article) {
+    const { tasks } = this;
+    return tasksOf(article).flatMap((section, i) =>
+      (article.sections[section]?.goal ? tasks[i]?.isSolved : tasks[i]?.work) ? [] : i + 1,
+    );
   }
 
   /** @param {Verdict} verdict of the moment on screen */

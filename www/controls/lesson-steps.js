@@ -84,12 +84,11 @@ export class LessonSteps {
   }
 
   /** Goes to the first stop of the next run. */
-  async nextRun() {
+  nextRun() {
     const { article, commentary } = this.store.state;
     const run = commentary?.lesson?.run ?? 0;
     const next = article?.sections.findIndex((it) => it.stop && it.run > run) ?? -1;
-    await this.show(next, false);
-    this.store.set({ hasReadOn: true });
+    return this.show(next, false);
   }
 
   handIn() {

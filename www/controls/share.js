@@ -35,7 +35,9 @@ export function createShareSheet(store, session, address, captions) {
       const made = captions.lastMove.then(() => address.showNow());
       const isCopied = await copy(made);
       const link = await made;
-      const notice = isCopied ? 'Link copied: it opens this run, at this moment' : NOT_COPIED;
+      const notice = isCopied
+        ? `Link copied${store.state.detour ? '' : ': it opens this run, at this moment'}`
+        : NOT_COPIED;
       const select = (/** @type {Event} */ event) => fieldOf(event).select();
       // In a frame, there is no address bar with the link.
       const field = html`<input class="link-field" readonly aria-label="Link" .value=${link} @focus=${select} />`;

@@ -2,7 +2,7 @@
 
 import { buttonById, byId, setAttribute, setText } from '../dom.js';
 import { openGoalOf } from '../model/lesson.js';
-import { nameOf, selectionFor } from '../selection.js';
+import { nameOf, selectionFor } from '../model/selection.js';
 import { html, render, repeat } from '../vendor/lit-html.js';
 import { buttonsFor } from './actions.js';
 

@@ -1,4 +1,4 @@
-// Starts the worker that the engine runs in, and calls it. Used by main.js, session.js and replays.js.
+// Starts the worker that the engine runs in, and calls it. Used by main.js, session/ and replays.js.
 
 import { workerAddress } from './embedded.js';
 

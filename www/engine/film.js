@@ -1,7 +1,7 @@
 // A film of a run: what the page draws at each moment. Rust writes it (lib/engine/src/cluster/film.rs). It lets the
 // page go back in time without rerunning anything. Used by film-engine.js.
 
-import { nodeAtEnd } from '../selection.js';
+import { nodeAtEnd } from '../model/selection.js';
 
 /** @import { Activity, Cause, MarkedEvent, Interruption, Message, MessageDiagram, Moment, Operation, Operations, SentMessage, View } from '../types.d.ts' */
 

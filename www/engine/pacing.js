@@ -5,7 +5,7 @@ import { showsText } from '../model/display.js';
 import { flightsOf } from '../model/flights.js';
 import { captionsOf, identityOf, isCatchingUp, TIMING_OUT_PERMILLE } from '../model/headline.js';
 import { stretchOf } from '../model/lesson.js';
-import { nodeAtEnd } from '../selection.js';
+import { nodeAtEnd } from '../model/selection.js';
 
 /** @import { State, View } from '../types.d.ts' */
 

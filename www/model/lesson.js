@@ -136,3 +136,12 @@ export function unitOf(state, by = 0) {
   const index = state.units.findIndex(({ name }) => name === state.activity.nameOf(state));
   return index < 0 ? undefined : state.units[index + by];
 }
+
+/**
+ * While the reader works on a goal, the last stop of the run before this one; otherwise -1.
+ * @param {State} state
+ */
+export function earlierRunOf(state) {
+  const run = openGoalOf(state) < 0 ? 0 : (state.commentary?.lesson?.run ?? 0);
+  return state.article?.sections.findLastIndex((it) => it.stop && it.run < run) ?? -1;
+}

@@ -89,11 +89,12 @@ export class Commands {
     store.set({ problem: '' });
     // The stop to which a lesson plays will not come.
     if (store.state.activity.followsText(store.state)) await this.playback.pauseNow();
+    const hasCommanded = store.state.hasCommanded || !store.state.verdict?.isSolved;
     // Another click may have come in between, while this one was playing a phase.
     const joins = click.commandCount > 0 && click.commandCount === store.state.commandCount;
     if (!(await queue.show(queue.client.call('submit', command, joins)))) return false;
     click.commandCount = store.state.commandCount;
-    store.set({ isWaiting: false, hasCommanded: true });
+    store.set({ isWaiting: false, hasCommanded });
     return true;
   }
 
@@ -109,7 +110,7 @@ export class Commands {
       await playback.pauseNow();
       const prelude = await queue.client.call('scriptToHere');
       store.receive(await queue.client.call('runScript', text, false));
-      store.set({ hasCommanded: true });
+      store.set({ hasCommanded: store.state.hasCommanded || !store.state.verdict?.isSolved });
       await playback.playNow(ENDLESS);
       return prelude;
     });

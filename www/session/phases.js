@@ -2,7 +2,7 @@
 
 import { FIGURES_NS } from '../engine/stops.js';
 import { ownCutOf } from '../model/cut.js';
-import { selectionFor } from '../selection.js';
+import { selectionFor } from '../model/selection.js';
 import { ENDLESS, TO_PHASE_END } from './playback.js';
 
 /** @import { Command, Mark } from '../types.d.ts' */

@@ -1,6 +1,6 @@
 // Plays, pauses and seeks, and decides when playback ends.
 
-import { EFFECT_CHECK_NS, hasShownEffect } from '../effect.js';
+import { EFFECT_CHECK_NS, hasShownEffect } from '../model/effect.js';
 import { endOfPlayNs } from '../model/lesson.js';
 import { NEWEST_CAPTION } from '../state.js';
 

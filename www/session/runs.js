@@ -2,7 +2,7 @@
 
 import { clock } from '../format.js';
 import { isOfCourse } from '../model/lesson.js';
-import { savedRunOf, stateFor } from '../saved-run.js';
+import { savedRunOf, stateFor } from '../model/saved-run.js';
 import { ENDLESS } from './playback.js';
 
 /** @import { Answer, Calls, Load, Opening, Report, SavedRun, State } from '../types.d.ts' */

@@ -146,7 +146,7 @@ export class ArticleView {
         ${drawHandIn(article, homework, this.marking)}`;
     return html`<h2>${title}</h2>${paper ? html`<p class="paper">${paper}</p>` : nothing}
       ${sections.slice(0, fold < 0 ? undefined : fold + 1).map(drawSection)}
-      ${fold < 0 ? nothing : html`<p class="fold">The text goes on after this question.</p>`}`;
+      ${fold < 0 || fold === sections.length - 1 ? nothing : html`<p class="fold">The text goes on after this question.</p>`}`;
   }
 
   /**

@@ -3,7 +3,7 @@
 
 import { createSvg, Keyed, moveTo, renderSvg, setAttribute } from '../dom.js';
 import { hue, nodeName } from '../format.js';
-import { shardName } from '../selection.js';
+import { shardName } from '../model/selection.js';
 import { svg } from '../vendor/lit-html.js';
 import { Cells, cellsOf, outlineOf, pathOfCells } from './cells.js';
 import { fitting } from './measure.js';

@@ -3,7 +3,7 @@
 
 import { renderSvg } from '../dom.js';
 import { count, hue, offset, span } from '../format.js';
-import { shardName } from '../selection.js';
+import { shardName } from '../model/selection.js';
 import { nothing, svg } from '../vendor/lit-html.js';
 import { fitting, widthOf } from './measure.js';
 

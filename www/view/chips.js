@@ -13,7 +13,7 @@ import {
 } from '../dom.js';
 import { hue, keyRange, plural, roleWord } from '../format.js';
 import { TIMING_OUT_PERMILLE } from '../model/headline.js';
-import { shardLetter, shardName } from '../selection.js';
+import { shardLetter, shardName } from '../model/selection.js';
 import { fitting, sizeToFit, widthOf } from './measure.js';
 import { hasKeys } from './scale.js';
 

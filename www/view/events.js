@@ -2,8 +2,8 @@
 
 import { byId, setAttribute } from '../dom.js';
 import { CAUSES_NOTE, hue, timeOfDay } from '../format.js';
-import { violationEvent } from '../marks.js';
-import { shardOf } from '../selection.js';
+import { violationEvent } from '../model/marks.js';
+import { shardOf } from '../model/selection.js';
 import { guard, html, nothing, render, repeat } from '../vendor/lit-html.js';
 
 /** @import { Session } from '../session.js' */

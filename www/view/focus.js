@@ -14,6 +14,8 @@ export class FocusKeeper {
       const isOurs = target instanceof Element && target.matches(':focus-visible');
       this.last = isOurs ? { element: target, parent: target.parentElement } : null;
     });
+    // A panel can redraw itself between two frames of the page.
+    addEventListener('keyup', () => this.update());
     addEventListener('pointerdown', () => {
       this.last = null;
     });
@@ -32,7 +34,7 @@ export class FocusKeeper {
     const follows = (/** @type {Element} */ other) =>
       element.compareDocumentPosition(other) === Node.DOCUMENT_POSITION_FOLLOWING;
     this.last = null;
-    const neighbour = element.matches(':disabled') && (neighbours.find(follows) ?? neighbours[0]);
+    const neighbour = element.isConnected && (neighbours.find(follows) ?? neighbours[0]);
     (neighbour || byId('next')).focus({ preventScroll: true });
   }
 }

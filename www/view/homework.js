@@ -103,10 +103,7 @@ export function drawProgress(article, run, { tasks }) {
  * @param {Marking} marking
  */
 export function drawHandIn(article, homework, marking) {
-  const { tasks, uncopied } = homework;
-  const left = tasksOf(article).flatMap((section, i) =>
-    (article.sections[section]?.goal ? tasks[i]?.isSolved : tasks[i]?.work) ? [] : i + 1,
-  );
+  const [{ uncopied }, left] = [homework, homework.openTasks(article)];
   const check = async () => marking.open([new File([await homework.link()], 'this page')], true);
   const forStudent = html`<div class="goal" id="hand-in" tabindex="-1" role="group" aria-label="Hand in">
     <p><b>Hand in</b> your name, answers and moves. ${left.length > 0 ? `Still open: ${left.join(', ')}.` : 'All tasks are done.'} After a change, hand in anew. Keep your file: you can continue from it in any browser.</p>${drawWarnings(homework)}

@@ -2,7 +2,7 @@
 
 import { byId } from '../dom.js';
 import { bytes, clock, count, nodeName, offset, range, roleWord, span } from '../format.js';
-import { selectionFor, shardName, shardOf } from '../selection.js';
+import { selectionFor, shardName, shardOf } from '../model/selection.js';
 import { guard, html, render } from '../vendor/lit-html.js';
 import { faultsOf, linkFaults } from './cards.js';
 import { voteOf, votersOf } from './chips.js';

@@ -3,7 +3,7 @@
 
 import { createSvg, Keyed, setAttribute, setBox, setName, setPosition, setText } from '../dom.js';
 import { count, hue, keyRange } from '../format.js';
-import { shardLetter } from '../selection.js';
+import { shardLetter } from '../model/selection.js';
 import { fitting, widthOf } from './measure.js';
 import { partOf } from './scale.js';
 

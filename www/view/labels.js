@@ -2,7 +2,7 @@
 // lanes, so they cover no other text. Part of the scene.
 
 import { renderSvg } from '../dom.js';
-import { nodeAtEnd } from '../selection.js';
+import { nodeAtEnd } from '../model/selection.js';
 import { nothing, repeat, svg } from '../vendor/lit-html.js';
 import { along, pathOf } from './geometry.js';
 import { widthOf } from './measure.js';

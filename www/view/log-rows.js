@@ -3,7 +3,7 @@
 
 import { renderSvg } from '../dom.js';
 import { hue, nodeName } from '../format.js';
-import { shardName } from '../selection.js';
+import { shardName } from '../model/selection.js';
 import { nothing, repeat, svg } from '../vendor/lit-html.js';
 import { fitting, shortened, sizeToFit, widthOf } from './measure.js';
 

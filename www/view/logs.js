@@ -4,7 +4,7 @@
 
 import { byId, setText, watchSize } from '../dom.js';
 import { hue, roleWord } from '../format.js';
-import { selectionFor } from '../selection.js';
+import { selectionFor } from '../model/selection.js';
 import { html, nothing, render, repeat } from '../vendor/lit-html.js';
 import { GLYPHS, stateOf } from './entries.js';
 import { hasKeys } from './scale.js';

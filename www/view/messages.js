@@ -3,7 +3,7 @@
 
 import { createSvg, setAttribute } from '../dom.js';
 import { hue } from '../format.js';
-import { nodeAtEnd } from '../selection.js';
+import { nodeAtEnd } from '../model/selection.js';
 import { along, pathOf } from './geometry.js';
 
 /** @import { Message, State, View } from '../types.d.ts' */

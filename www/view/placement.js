@@ -2,7 +2,7 @@
 
 import { byId } from '../dom.js';
 import { hue, nodeName } from '../format.js';
-import { selectionFor, shardOf } from '../selection.js';
+import { selectionFor, shardOf } from '../model/selection.js';
 import { guard, html, render, repeat } from '../vendor/lit-html.js';
 import { hasKeys } from './scale.js';
 

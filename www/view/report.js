@@ -6,7 +6,7 @@ import { save } from '../controls/files.js';
 import { byId } from '../dom.js';
 import { embeddedReport } from '../engine/embedded.js';
 import { addToSeed, ReplayWorkers } from '../engine/replays.js';
-import { sentenceOf } from '../format.js';
+import { clock, sentenceOf } from '../format.js';
 import { html, nothing, render } from '../vendor/lit-html.js';
 import { drawSettings } from './settings.js';
 
@@ -53,10 +53,12 @@ export class ReportPanel {
     /** The last report with findings. It stays on screen while the reader looks at the past of its run. */
     /** @type {({ history: string, timeNs: number } & Pick<ReportPanel, 'report' | 'findings' | 'hasSearched'>) | null} */
     this.kept = null;
+    /** Says so if the report is about a later moment. */
+    this.note = '';
   }
 
   /** @param {State} state */
-  update({ tab, view, runId, playing }) {
+  update({ tab, view, runId, playing, headNs }) {
     if (tab !== 'report' || !view) return;
     const of = `${runId} ${view.steps}`;
     const isEarly = playing && performance.now() < this.writtenMs + EVERY_MS;
@@ -64,14 +66,25 @@ export class ReportPanel {
     this.of = of;
     this.writtenMs = performance.now();
     this.#cancel();
-    this.#renew(view.timeNs);
+    this.#renew(view.timeNs, headNs);
   }
 
-  /** @param {number} timeNs */
-  async #renew(timeNs) {
+  /**
+   * @param {number} timeNs
+   * @param {number} headNs
+   */
+  async #renew(timeNs, headNs) {
     const { of, kept } = this;
-    const holds = kept && timeNs <= kept.timeNs && kept.history === (await this.#history());
+    const holds =
+      kept &&
+      timeNs <= kept.timeNs &&
+      kept.timeNs <= headNs &&
+      kept.history === (await this.#history());
     if (of !== this.of) return undefined;
+    this.note =
+      holds && timeNs < kept.timeNs
+        ? `This report describes the run up to ${clock(kept.timeNs)}.`
+        : '';
     [this.findings, this.hasSearched] = holds
       ? [kept.findings, kept.hasSearched]
       : [NO_FINDINGS, false];
@@ -223,7 +236,7 @@ export class ReportPanel {
           <summary>Try other settings</summary>
           ${drawSettings(this.settings, (measure) => this.#try(measure))}
         </details>
-        <p class="soft" role="status">${work === '' ? (this.hasSearched && !findings.causes ? NO_CAUSE : '') : `${work}.`}</p>
+        <p class="soft" role="status">${work === '' ? (this.hasSearched && !findings.causes ? NO_CAUSE : this.note) : `${work}.`}</p>
         <div class="sections">${report.sections.map(drawSection)}</div>`,
       this.root,
     );

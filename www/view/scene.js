@@ -7,7 +7,7 @@ import { hue } from '../format.js';
 import { handleKeyOf } from '../model/cut.js';
 import { isLarge } from '../model/display.js';
 import { focusOf, headlineOf } from '../model/headline.js';
-import { selectionFor } from '../selection.js';
+import { selectionFor } from '../model/selection.js';
 import { Blocks } from './blocks.js';
 import { Cards, drawnLinks } from './cards.js';
 import { Chips } from './chips.js';

@@ -1,10 +1,10 @@
 // The story beside the scene: the headline, the main button, the phases with the captions so far, the details of the headline, and the safety
-// verdict. See headline.js for the text of the captions.
+// verdict. See model/headline.js for the text of the captions.
 
 import { buttonById, byId, setAttribute, setReason, setText } from '../dom.js';
 import { hue, plural } from '../format.js';
 import { momentOf, seenCaptions } from '../model/headline.js';
-import { stepOf } from '../model/lesson.js';
+import { earlierRunOf, stepOf } from '../model/lesson.js';
 import { html, nothing, render, repeat } from '../vendor/lit-html.js';
 import { failureAhead } from './violation.js';
 
@@ -80,7 +80,10 @@ export class Story {
     const [{ id, text, details }, { activity }] = [headline, state];
     const [isFirst, isLast] = activity.followsText(state)
       ? [stepOf(state, -1) < 0, stepOf(state, 1) < 0]
-      : [index <= 0, index === captions.length - 1 && !activity.continuation(state)];
+      : [
+          index <= 0 && earlierRunOf(state) < 0,
+          index === captions.length - 1 && !activity.continuation(state),
+        ];
     setReason(this.previousCaption, isFirst ? 'This is the first sentence' : '');
     setReason(this.nextCaption, isLast ? 'This is the last sentence' : '');
     // Until its first sentence, a scenario's question is the headline itself.
@@ -92,7 +95,9 @@ export class Story {
     this.question.classList.toggle('repeated', index < 0);
     render(fresh(details, emphasize(details, view)), this.more);
     setAttribute(this.headline, 'data-caption', id);
-    render(fresh(text, emphasize(text, view), text.length > LONG ? 'long' : ''), this.headline);
+    const hasTimers = activity.tools(state).byHand && state.commands.includes('elect');
+    const shown = hasTimers && headline.electionHint ? `${text} ${headline.electionHint}` : text;
+    render(fresh(shown, emphasize(shown, view), shown.length > LONG ? 'long' : ''), this.headline);
     render(drawNames(headline, view), this.facts);
     // A statement changes with time, and the list must not contradict the headline.
     const current = captions.map((caption) => (caption.id === id ? { ...caption, text } : caption));

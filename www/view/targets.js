@@ -3,12 +3,12 @@
 
 import { renderSvg } from '../dom.js';
 import { hue, nodeName } from '../format.js';
-import { heldPieces, moveOf, thirdReplicaOf } from '../moves.js';
+import { heldPieces, moveOf, thirdReplicaOf } from '../model/moves.js';
 import { repeat, svg } from '../vendor/lit-html.js';
 import { CROWN } from './chips.js';
 import { fitting } from './measure.js';
 
-/** @import { Move } from '../moves.js' */
+/** @import { Move } from '../model/moves.js' */
 /** @import { State, View } from '../types.d.ts' */
 /** @import { Box, Geometry } from './geometry.js' */
 

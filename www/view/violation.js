@@ -4,7 +4,7 @@
 import { byId } from '../dom.js';
 import { clock } from '../format.js';
 import { isLarge } from '../model/display.js';
-import { selectionFor } from '../selection.js';
+import { selectionFor } from '../model/selection.js';
 import { html, render } from '../vendor/lit-html.js';
 
 /** @import { Session } from '../session.js' */

@@ -1,6 +1,6 @@
 // A wall between each two sides of a partition. Part of the scene.
 
-import { shardName } from '../selection.js';
+import { shardName } from '../model/selection.js';
 import { nothing, svg } from '../vendor/lit-html.js';
 import { fitting } from './measure.js';
 

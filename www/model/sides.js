@@ -1,6 +1,6 @@
 // The sides of a partition, and the commands that build a wall, remove one, or take a node across one.
 
-/** @import { Command, SceneDetails, View } from './types.d.ts' */
+/** @import { Command, SceneDetails, View } from '../types.d.ts' */
 
 /**
  * The nodes of each side, from left to right. Without a partition, there is one side.

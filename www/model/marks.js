@@ -1,6 +1,6 @@
 // The marks that events leave on the timeline.
 
-/** @import { Mark, MarkedEvent, Violation } from './types.d.ts' */
+/** @import { Mark, MarkedEvent, Violation } from '../types.d.ts' */
 
 /** The glyph and the rank of an event, by its name. If two marks overlap, the one with the higher rank is shown. */
 /** @type {Record<string, [glyph: string, rank: number]>} */

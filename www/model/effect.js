@@ -1,8 +1,8 @@
 // How long the run plays after a command, so that the user sees its effect.
 
-import { isCatchingUp, lacksQuorum } from './model/headline.js';
+import { isCatchingUp, lacksQuorum } from './headline.js';
 
-/** @import { Incident, State } from './types.d.ts' */
+/** @import { Incident, State } from '../types.d.ts' */
 
 /** How long the run plays after a fault, in virtual time: after the recovery, and at most if there is none. */
 const [EFFECT_SHOWN_NS, RECOVERY_MAX_NS] = [1e9, 12e9];

@@ -1,11 +1,11 @@
 // The one value that says where the reader is. Links, files, the embed snippet, a reload and the browser's history are
 // all made from it. The engine defines its format (lib/engine/src/session/saved.rs), and reports it with each view.
 
-import { captionsOf, headlineOf } from './model/headline.js';
-import { askedOf, placeOf } from './model/lesson.js';
+import { captionsOf, headlineOf } from './headline.js';
+import { askedOf, placeOf } from './lesson.js';
 import { pickOf, selectionFor } from './selection.js';
 
-/** @import { ReaderState, SavedRun, State } from './types.d.ts' */
+/** @import { ReaderState, SavedRun, State } from '../types.d.ts' */
 
 /**
  * The run on screen; `null` if its source cannot open it again, as with real processes.

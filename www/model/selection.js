@@ -1,8 +1,8 @@
 // Creates selections from short names such as `replica:7`, which the scene, the tables and links use, and describes them.
 
-import { nodeName } from './format.js';
+import { nodeName } from '../format.js';
 
-/** @import { Selection, State, View } from './types.d.ts' */
+/** @import { Selection, State, View } from '../types.d.ts' */
 
 /**
  * The selection with a name such as `replica:7`, `link:1-4`, `place:2-5`, or `shard:1-30` with one of its keys. Selecting a shard or a replica also shows its log.

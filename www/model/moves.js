@@ -1,9 +1,9 @@
 // Where a replica or a crown can go, and the command that takes it there. The engine still refuses what is impossible
 // for a rarer reason.
 
-import { nodeName } from './format.js';
+import { nodeName } from '../format.js';
 
-/** @import { Command, Piece, SceneDetails, Shard, State } from './types.d.ts' */
+/** @import { Command, Piece, SceneDetails, Shard, State } from '../types.d.ts' */
 
 /**
  * A command, with a short label and a sentence. Without a command, these name the obstacle.
