@@ -366,3 +366,10 @@ test('Page Up passes over the sentences of an undone command', NIGHTLY, async ({
   await press(page, 'PageUp');
   await expect(headline).toContainText('timers are held');
 });
+
+test('a lesson that begins with a link is opened as a lesson', NIGHTLY, async ({ page }) => {
+  await open(page);
+  const buffer = Buffer.from(`[Home](https://example.org)\n\n${LESSON}`);
+  await page.locator('#open-file').setInputFiles({ name: 'a.md', mimeType: 'text/plain', buffer });
+  await expect(page.locator('#article h2, #problem p').filter({ hasText: /./ })).toHaveText('Mine');
+});

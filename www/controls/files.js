@@ -65,7 +65,7 @@ export function wireFiles(store, session, captions, homework, marking, chooseAss
       if (!text.trim()) throw new Error(`${file.name} is empty.`);
       if (text.includes('\ufffd'))
         throw new Error(`${file.name} is not UTF-8 text: save it as UTF-8.`);
-      if (!/^\s*[[{]/.test(text)) await openOwnScript(session, text, file.name);
+      if (isLesson(text) || !/^\s*[[{]/.test(text)) await openOwnScript(session, text, file.name);
       else offerVersion(store, await session.runs.openRecording(text), `#${await pack(text)}`);
       store.set({ notice: `Opened ${file.name}` });
     } catch (error) {
