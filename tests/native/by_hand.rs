@@ -213,5 +213,5 @@ fn the_headline_knows_of_a_split_by_hand() {
     let session = play(&Options::default(), "phase 1; wait 1 s; split shard_a 60; wait 3 s");
     let (_, commentary) = Simulation::narrated_view(&session, false);
     let headline = &commentary.steps.last().expect("there is a headline").caption;
-    assert!(headline.statement.is_some(), "{}", headline.text);
+    assert!(headline.text.contains("leads every shard"), "{}", headline.text);
 }

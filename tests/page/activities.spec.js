@@ -154,7 +154,7 @@ for (const [display, query, width, height] of /** @type {const} */ ([
   test(`a homework can be done and handed in, in ${display}`, NIGHTLY, async ({ page }) => {
     await page.setViewportSize({ width, height });
     await open(page, `?speed=10${query}#scenario=sheet`);
-    await expect(page.getByLabel('Your name')).toBeVisible({ timeout: 10_000 });
+    await expect(page.getByLabel('Your name')).toBeVisible();
     await page.getByLabel('Your name').fill('s1');
     await button(page, 'Begin').click();
     await page.locator('.task input').first().check();
@@ -176,7 +176,7 @@ test('Share says whether a link has answers', NIGHTLY, async ({ page }) => {
   const about = page.locator('#share-link');
   await open(page, '#scenario=sheet');
   await sharedLink(page);
-  await expect(about).toContainText('neither your name nor your answers', { timeout: 10_000 });
+  await expect(about).toContainText('neither your name nor your answers');
 
   await openOwnLesson(page);
   await sharedLink(page);
@@ -196,9 +196,7 @@ test(
     await solvePuzzle(page);
     await expect.poll(() => ticks(page)).toContain('lose-a-write');
     const { hash } = new URL(await sharedLink(page));
-    await expect.soft(page.locator('#share-link')).toContainText('it shows your solution', {
-      timeout: 10_000,
-    });
+    await expect.soft(page.locator('#share-link')).toContainText('it shows your solution');
     await page.evaluate(() => localStorage.clear());
     await open(page, hash);
     await expect(page.getByTestId('verdict')).toContainText('Solved');
@@ -240,7 +238,7 @@ test(
     await settle(page);
     expect(await ticks(page)).toBeNull();
     await reachQuestion(page);
-    await expect(answersOf(page).first()).toBeVisible({ timeout: 10_000 });
+    await expect(answersOf(page).first()).toBeVisible();
   },
 );
 
@@ -253,7 +251,7 @@ test('"Back to the lesson" finds its stop after a reload', NIGHTLY, async ({ pag
   await page.reload();
   await button(page, 'Back to the lesson').click();
   const current = page.locator('#article [aria-current]');
-  await expect(current).toHaveAttribute('data-stop', stop ?? '', { timeout: 10_000 });
+  await expect(current).toHaveAttribute('data-stop', stop ?? '');
 });
 
 test('a click on a lesson does nothing while the next one loads', NIGHTLY, async ({ page }) => {
@@ -293,11 +291,11 @@ test(
     const heading = page.locator('#article [data-stop=minority] h3');
     await expect(heading).not.toBeInViewport();
     await press(page, 'PageDown');
-    await expect(heading).toBeInViewport({ ratio: 1, timeout: 10_000 });
+    await expect(heading).toBeInViewport({ ratio: 1 });
     await isAt(page, 'minority');
     await reachQuestion(page);
     const entry = page.locator('.stage [data-testid=entry][data-node=n2][data-index="3"]');
-    await expect(entry).toBeVisible({ timeout: 10_000 });
+    await expect(entry).toBeVisible();
   },
 );
 
@@ -311,7 +309,7 @@ test('the focus stays in the page when its button is disabled', NIGHTLY, async (
       await settle(page);
       expect(await control.isEnabled()).toBe(false);
     }).toPass();
-    await expect(page.locator('button:focus:enabled')).toHaveCount(1, { timeout: 10_000 });
+    await expect(page.locator('button:focus:enabled')).toHaveCount(1);
   }
 });
 
@@ -324,7 +322,7 @@ test('the Script tab scrolls to the line of a mistake', NIGHTLY, async ({ page }
   await button(page, 'Run it now').click();
   const middle = () =>
     editor.evaluate((it) => (it.scrollTop + it.clientHeight / 2) / it.scrollHeight);
-  await expect.poll(middle, { timeout: 10_000 }).toBeCloseTo(0.5, 1);
+  await expect.poll(middle).toBeCloseTo(0.5, 1);
 });
 
 test('Page Down retraces Page Up after a fault in the four phases', NIGHTLY, async ({ page }) => {
@@ -345,7 +343,7 @@ test(
     await open(page, '?speed=10#scenario=sheet');
     await page.getByLabel('Your name').fill('s1');
     await button(page, 'Begin').click();
-    await button(page, 'Make two logs disagree').click();
+    await page.getByRole('button', { name: /^Make two logs/ }).click();
     await expect(page).toHaveURL(/sheet\.8$/);
     await press(page, 'PageUp');
     await expect(page).toHaveURL(/sheet\.7$/);

@@ -65,7 +65,7 @@ test('with ?still, Play shows a node that has restarted and caught up', {
   await button(page, 'Play').click();
   await button(page, 'Restart n3').click();
   const keys = page.locator('[data-testid=keys][data-node=n3][data-shard=shard_b]');
-  await expect(keys).toBeAttached({ timeout: 20_000 });
+  await expect(keys).toBeAttached();
   await expect(button(page, 'Pause')).toBeVisible();
 });
 

@@ -124,7 +124,7 @@ test('a sentence names timers only if the exercise has them', { tag: '@nightly' 
   page,
 }) => {
   await open(page, '?speed=10#scenario=forgetful-voter');
-  await play(page, ['Crash n1']);
+  await play(page, ['Heal all links']);
   await button(page, 'Crash n3').click();
   await expect(page.locator('#headline')).toContainText('no node leads');
   expect(await page.locator('#headline').textContent()).not.toContain('timer');

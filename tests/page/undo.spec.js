@@ -15,16 +15,15 @@ import {
 } from './scope.js';
 
 const NIGHTLY = { tag: '@nightly' };
-const SOON = { timeout: 10_000 };
 
 test('one Undo takes back a phase with an own cut, and then nothing is left', async ({ page }) => {
   await open(page);
-  await expect.soft(button(page, 'Undo')).toBeDisabled(SOON);
+  await expect.soft(button(page, 'Undo')).toBeDisabled();
   await page.getByRole('slider', { name: 'Split at' }).fill('60');
   await runPhases(page, 2);
   await button(page, 'Undo').click();
   await reachPhase(page, 1);
-  await expect(button(page, 'Undo')).toBeDisabled(SOON);
+  await expect(button(page, 'Undo')).toBeDisabled();
   await page.keyboard.press('Control+z');
   await page.getByRole('slider', { name: 'Split at' }).fill('140');
   await runPhases(page, 2);
@@ -42,7 +41,7 @@ test('one Undo takes back all phases of one click', NIGHTLY, async ({ page }) =>
   await page.reload();
   await reachPhase(page, 4);
   await button(page, 'Undo').click();
-  await expect.poll(() => placement(page), SOON).toEqual(PLACEMENT[1]);
+  await expect.poll(() => placement(page)).toEqual(PLACEMENT[1]);
 });
 
 test(
@@ -60,7 +59,7 @@ test(
     await button(page, 'Play').waitFor();
     await button(page, 'Undo').click();
     await expect.poll(() => placement(page)).toEqual(PLACEMENT[2]);
-    await expect(page.locator('#headline')).not.toContainText('all 200 keys', SOON);
+    await expect(page.locator('#headline')).toContainText('n1 leads every shard');
   },
 );
 
@@ -77,7 +76,7 @@ test(
     await page.getByRole('button', { name: /^Delete Without/ }).click();
     await expect(page.getByTestId('branches')).toBeHidden();
     await button(page, 'Undo').click();
-    await expect(page.getByRole('button', { name: /^Without “Crash n2” \(/ })).toBeVisible(SOON);
+    await expect(page.getByRole('button', { name: /^Without “Crash n2” \(/ })).toBeVisible();
     await expect(branches.first()).toHaveAttribute('aria-current', 'true');
 
     await page.getByRole('button', { name: /^Delete Without/ }).click();

@@ -35,8 +35,8 @@ pub struct ClusterHistory {
     pub(super) votes: VoteCounts,
     /// The newest descriptor of each shard that a replica has applied.
     descriptors: LiteMap<ShardId, Descriptor>,
-    /// When a shard last got another leader or range, or outside of a phase another membership. The last sentence of
-    /// a phase can come before its last change of a membership.
+    /// When a shard last got another leader, or outside of a phase another range or membership. A phase tells its own
+    /// changes.
     pub(super) moved: Option<Time>,
     is_in_phase: bool,
     /// When the script that gave the newest caption ended; `None` while it runs, or without one.
@@ -107,9 +107,9 @@ impl ClusterHistory {
 
     fn note_descriptor(&mut self, applied: &Descriptor, at: Time) {
         if self.descriptors.get(&applied.shard).is_none_or(|known| known.epoch < applied.epoch) {
-            let known = self.descriptors.insert(applied.shard, applied.clone());
+            self.descriptors.insert(applied.shard, applied.clone());
             self.before_fault = None;
-            if !self.is_in_phase || known.is_some_and(|it| it.range != applied.range) {
+            if !self.is_in_phase {
                 self.moved = Some(at);
             }
         }

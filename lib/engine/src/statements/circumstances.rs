@@ -67,6 +67,8 @@ pub(super) struct Circumstances {
     pub(super) leaderless: Vec<String>,
     /// The leader that gets nearly all requests.
     pub(super) busiest: Option<u16>,
+    /// The number of shards that are awake.
+    pub(super) shards: usize,
     pub(super) down: Vec<u16>,
     pub(super) paused: Vec<u16>,
     /// The nodes that have lost their disk.
@@ -120,6 +122,7 @@ impl Circumstances {
             writes,
             leaderless: leaderless.map(|shard| shard.name.clone()).collect(),
             busiest: busiest_leader(view),
+            shards: view.shards.len(),
             down: others(NodeStatus::Down),
             paused: others(NodeStatus::Paused),
             faults: lasting.map(|incident| incident.text.clone()).collect(),

@@ -20,12 +20,15 @@ const ONLY_WAITING: &str = "The first figure counts only the time in which a wri
 const NOTHING_LOST: &str = "No acknowledged write is lost: each one is on more than one disk.";
 
 fn load_text(leaders: &[u16], keys: u64, facts: &Circumstances) -> String {
-    match facts.busiest.filter(|_| leaders.len() > 1) {
-        Some(node) => format!(
+    match (leaders, facts.busiest) {
+        ([node], _) if facts.shards > 1 => {
+            format!("**n{node}** leads every shard, so all clients wait in **one queue**.")
+        }
+        ([_, _, ..], Some(node)) => format!(
             "{} nodes lead shards, but **n{node}** does nearly all the work.",
             leaders.len()
         ),
-        None => leaders_text(leaders, keys),
+        _ => leaders_text(leaders, keys),
     }
 }
 
