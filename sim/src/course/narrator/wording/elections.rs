@@ -21,7 +21,7 @@ pub(super) fn election(shard: ShardId, step: &ElectionStep) -> Sentence {
         .shows(Subject::Log(shard)),
         ElectionStep::Held(nodes) => Sentence::new(
             Topic::Held,
-            format!("{} no leader.", nodes.and("hears", "hear")),
+            format!("{} **no leader**.", nodes.and("hears", "hear")),
             "The timers are held, so no node times out by itself. Until one does and wins, writes wait.",
         )
         .hints(super::CLICK_A_TIMER)

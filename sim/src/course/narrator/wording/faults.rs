@@ -90,7 +90,7 @@ pub(super) fn background(step: Background) -> Sentence {
             Topic::Crash,
             match step {
                 Background::Crashed(_) => format!("**{node} crashes**, and keeps only what its disk has flushed."),
-                _ => format!("{node} crashes, and no node leads."),
+                _ => format!("{node} crashes, and **no node leads**."),
             },
             "Acknowledged writes are safe, because a majority has flushed them. A leader forgets that it led.",
         )
