@@ -48,7 +48,7 @@
 // replay_study   replays a run with many seeds, on all cores
 // engine         sessions, runs, recordings, replays and scripts: those of the engine, for this cluster
 // simulation     the façade: submit, step, advance, view, digest, recording
-// course         lessons, their narration and their tasks; those that play a run stand above `simulation`
+// course         lessons, their narration and their tasks; its modules that play a run import `simulation`
 // observer       load, availability and the page's view
 // checker        one property a file
 // phase          what the four phases do

@@ -30,7 +30,7 @@ for (const query of ['', '&lecture', '&embed']) {
     await expect(mainButton(page, 'Switch it off')).toBeVisible();
     await expect(lastRequest(page)).toHaveText(/read key 3\s+20\s/);
     await page.getByRole('switch', { name: 'Check the range at apply' }).press('Enter');
-    // The run without the rule has a question of its own, whose answer that moment would give away.
+    // The switch stops at the second run's open question, because a later stop shows the answer.
     await expect(answersOf(page).first()).toBeVisible();
     await finishLesson(page);
     for (const read of [/read key 3\s+20\s/, /read key 3\s+10, not 20/]) {

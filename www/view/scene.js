@@ -142,7 +142,7 @@ export class Scene {
     const { view, sceneDetails, selection, isDetailed } = state;
     const headlineId = headlineOf(state)?.id ?? '';
     this.#zoom(state);
-    // Only a playback that ends by itself gets a last frame, which makes up for those that were left out.
+    // Skip frames only if playback will pause, because the pause draws the final state.
     const isSkipped =
       state.still && state.playing && state.willPause && headlineId === this.headlineId;
     if (!view || this.size.width === 0 || isSkipped) return;

@@ -1,4 +1,4 @@
-//! Every row of the table of faults, so that a new fault is tested without a test of its own.
+//! Tests each row of the fault table, so a new fault needs no separate test.
 
 use std::fmt::Write as _;
 

@@ -41,7 +41,7 @@ impl From<Fault> for FaultView {
 }
 
 impl View {
-    /// Lists these faults, and those that the view's nodes and links show of the network.
+    /// Lists the given faults, and adds the network's faults from the view's nodes and links.
     pub fn set_faults<'a>(&mut self, active: impl Iterator<Item = &'a Fault>) {
         let mut faults: Vec<Fault> = active.filter(|it| !it.is_of_links()).cloned().collect();
         let isolated = self.nodes.iter().filter(|node| node.isolated);

@@ -1,4 +1,4 @@
-//! The words on messages: on those that carry a sentence's subject, and on all in a past.
+//! Labels the messages that carry a sentence's subject. If the run keeps every entry and message, labels all of them.
 
 use super::entries::content;
 use super::{Exchange, Source, Subject};
