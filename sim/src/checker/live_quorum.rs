@@ -35,7 +35,7 @@ pub(crate) struct LiveQuorum {
     /// proposes a change.
     stuck_after: Duration,
     faults: ActiveFaults,
-    /// The same as if no node crashed: a crash does not make a stuck replica apply entries until it starts again.
+    /// The faults without the effect of crashes and deletions: a stuck replica applies nothing until it starts again.
     without_crashes: ActiveFaults,
     /// When the first replica of each shard got its data.
     created: LiteMap<ShardId, Time>,
@@ -156,7 +156,7 @@ impl Property for LiveQuorum {
             EventKind::SplitDropped { shard, .. } => {
                 self.bad_split.take_if(|(of, at, _)| (*of, *at) == (shard, event.time));
             }
-            EventKind::NodeCrashed { .. } => {}
+            EventKind::NodeCrashed { .. } | EventKind::ReplicaDestroyed { .. } => {}
             _ => _ = self.without_crashes.note(event),
         }
         self.faults.note(event);
