@@ -332,9 +332,16 @@ impl Claim<'_> {
         });
         Some(match self.topic {
             "load" => self.was_commanded(|it| *it == Command::Load { on: text.contains("start") }),
-            "request" | "late" => {
-                view.clients.iter().any(|it| it.id == numbers[0] && !it.pending.is_empty())
+            // Under load, the client may be between two requests.
+            "request" => {
+                self.run.log().commands().last().is_some_and(|it| {
+                    it.time_ns == view.time_ns
+                        && it.command.operation().is_some_and(|(key, _)| {
+                            numbers.contains(&key.0) || text.contains("scan")
+                        })
+                }) || view.clients.iter().any(|it| it.id == numbers[0] && !it.pending.is_empty())
             }
+            "late" => view.clients.iter().any(|it| it.id == numbers[0] && !it.pending.is_empty()),
             "answer" => completed.is_some_and(|(client, key, _, answer)| {
                 let is_failure = text.contains("could not") || text.contains("no answer");
                 (!text.starts_with("Client") || client == numbers[0])
