@@ -1,4 +1,4 @@
-//! Tests each row of the fault table, so a new fault needs no separate test.
+//! Tests each row of the fault table: its buttons, events, effects and sentences.
 
 use std::fmt::Write as _;
 
