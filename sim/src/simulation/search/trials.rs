@@ -141,14 +141,11 @@ impl Simulation {
         });
         add("crash", &crashes);
         for fault in cluster.faults().iter() {
-            let repair = match fault.node() {
-                Some(node) if fault.has(Effect::SlowsFlushes) => Some(Command::SlowDisk {
-                    node,
-                    flush_latency_ns: self.options().flush_latency_ns,
-                }),
-                _ if fault.has(Effect::StopsFlushes) => fault.row().repair.map(|it| it.command),
-                _ => None,
-            };
+            let hinders = fault.has(Effect::SlowsFlushes) || fault.has(Effect::StopsFlushes);
+            let mut repair = fault.row().repair.filter(|_| hinders).map(|it| it.command);
+            if let Some(Command::SlowDisk { flush_latency_ns, .. }) = &mut repair {
+                *flush_latency_ns = self.options().flush_latency_ns;
+            }
             lines.extend(repair.as_ref().map(Script::format_command));
         }
         // A node that starts first asks the others about its disk.
