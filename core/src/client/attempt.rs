@@ -223,7 +223,9 @@ impl Client {
                 let holds = |l: &ShardLocation| l.descriptor.range.contains(key);
                 let mut state = self.0.state.borrow_mut();
                 let repairs = state.router.repair(&located);
-                if !repairs.is_empty() && !located.iter().any(holds) {
+                // If the key has left this shard, its other nodes would refuse too.
+                let is_ahead = !repairs.is_empty() || state.router.is_behind(key, &located);
+                if is_ahead && !located.iter().any(holds) {
                     state.router.mark_exhausted(key);
                 }
                 drop(state);
@@ -233,8 +235,8 @@ impl Client {
                 if !repairs.is_empty() {
                     return AttemptResult::RetryNow;
                 }
-                // The node's descriptors are not newer than the client's. The node lags, so try
-                // another one.
+                // The node's descriptors are not newer than the client's. If the node lags,
+                // another one can help.
                 plant!(LaggingNodeTrusted => return AttemptResult::RetryLater);
                 self.0.state.borrow_mut().router.record_failure(key, node);
             }

@@ -168,6 +168,14 @@ impl Router {
         }
     }
 
+    /// Whether one of `located` is a newer version of the shard that the route of `key` names.
+    pub(crate) fn is_behind(&self, key: Key, located: &[ShardLocation]) -> bool {
+        self.locate(key).map(|route| &route.descriptor).is_some_and(|old| {
+            let mut known = located.iter().map(|it| &it.descriptor);
+            known.any(|new| new.shard == old.shard && new.epoch.version > old.epoch.version)
+        })
+    }
+
     /// Marks the route of `key` as exhausted: none of its nodes holds the shard any more.
     pub(crate) fn mark_exhausted(&mut self, key: Key) {
         if let Some(route) = self.route_mut(key) {
