@@ -33,6 +33,14 @@ export function nodeName(node) {
 }
 
 /**
+ * The name of a message's sender or receiver, such as `n3`, `c1` or `placement`, on the page.
+ * @param {string} end
+ */
+export function endName(end) {
+  return end.replace(/^n(\d+)$/, (_, id) => nodeName(Number(id))).replace(/^c(?=\d)/, 'client ');
+}
+
+/**
  * The time of day of a recording in UTC, as `05:12:09.250`; `null` for a simulated run.
  * @param {number} ns
  */

@@ -33,7 +33,7 @@ import { adaptToSource } from './view/attached.js';
 import { drawDisplay } from './view/display.js';
 import { FocusKeeper } from './view/focus.js';
 import { Notices } from './view/notices.js';
-import { Placement } from './view/placement.js';
+import { RoleTable } from './view/roles.js';
 import { Scene } from './view/scene.js';
 import { Story } from './view/story.js';
 import { Timeline } from './view/timeline.js';
@@ -239,7 +239,7 @@ async function main() {
   const startsOpen = !source.isSharded && matchMedia('(min-width: 1000px)').matches;
   const dock = wireDock(store, embedded, startsOpen);
   const root = byId('scene');
-  const scene = new Scene(root, store, (nodes) => tools.toggleCrash(nodes));
+  const scene = new Scene(root, store, (target) => tools.toggleCrash(target));
   const tools = new Tools(store, session, scene);
   const found = new ViolationAlert(store, session, () => dock.open('events'));
   /** @type {Part[]} */
@@ -257,7 +257,7 @@ async function main() {
     notices,
   ];
   /** @type {Part[]} */
-  const read = [new Placement(store), dock, new Transport(entries), new Timeline(store, session)];
+  const read = [new RoleTable(store), dock, new Transport(entries), new Timeline(store, session)];
   if (source.isSimulated && source.takesCommands) read.push(wireScript(session));
   if (source.isPublic) read.push(addressBar);
   const lecture = embedded ? null : wireLecture(store);

@@ -156,9 +156,18 @@ pub enum Request {
 impl Request {
     fn summary(&self) -> String {
         match self {
-            Self::Write(w) => format!("write {} {} at version {}", w.key, w.change, w.version),
-            Self::Read { key, version, .. } => format!("read {key} at version {version}"),
-            Self::Scan { version, .. } => format!("scan {} at version {version}", self.keys()),
+            Self::Write(w) => format!("write {} {} at epoch {}", w.key, w.change, w.version),
+            Self::Read { key, version, .. } => format!("read {key} at epoch {version}"),
+            Self::Scan { version, .. } => format!("scan {} at epoch {version}", self.keys()),
+        }
+    }
+
+    /// The epoch version in the client's route.
+    pub fn version(&self) -> u64 {
+        match *self {
+            Self::Write(Write { version, .. })
+            | Self::Read { version, .. }
+            | Self::Scan { version, .. } => version,
         }
     }
 
@@ -282,6 +291,28 @@ pub enum PlacementOrder {
     CountKeys,
     /// Like [`Self::CountKeys`], but also report where to split the shard.
     Measure,
+}
+
+impl PlacementOrder {
+    fn summary(&self) -> String {
+        match self {
+            Self::Status => "report",
+            Self::Split(split) => return format!("split at {}", split.key),
+            Self::AddLearner { node, .. } => return format!("add {node} as a learner"),
+            Self::Promote { .. } => "promote the learners",
+            Self::Transfer { .. } => "hand over",
+            Self::Remove { .. } => "remove members",
+            Self::LeaveJoint { .. } => "leave the joint configuration",
+            Self::Destroy { .. } => "destroy your replica",
+            Self::Merge(MergeStep::Freeze, _) => "freeze",
+            Self::Merge(MergeStep::Absorb, _) => "absorb",
+            Self::Merge(MergeStep::Fence, _) => "fence",
+            Self::Merge(MergeStep::Thaw, _) => "thaw",
+            Self::Confirm { .. } => "confirm",
+            Self::CountKeys | Self::Measure => "count your keys",
+        }
+        .into()
+    }
 }
 
 /// A node's reply to a [`PlacementOrder`].
@@ -484,7 +515,7 @@ impl Payload for Message {
             Self::ReadIndexReply(Some(index)) => format!("read index {index}"),
             Self::ReadIndexReply(None) => "no read index".into(),
             Self::Reply { reply, .. } => reply.summary(),
-            Self::Order(order) => format!("{order:?}"),
+            Self::Order(order) => order.summary(),
             Self::OrderReply(OrderReply::Done(r) | OrderReply::Stale(r)) => {
                 r.descriptor.to_string()
             }
@@ -496,7 +527,7 @@ impl Payload for Message {
             Self::Restarted => "this node has restarted".into(),
             Self::Join => "my disk is empty: what is the first replica id?".into(),
             Self::JoinReply(first) => format!("first replica id is {first}"),
-            Self::Locate(key) => format!("where is {key}?"),
+            Self::Locate(key) => format!("where is key {key}?"),
             Self::LocateReply(Some(l)) => l.descriptor.to_string(),
             Self::LocateReply(None) => "unknown".into(),
             Self::Sleep(requests) => format!("put {} idle shards to sleep", requests.len()),
@@ -525,15 +556,7 @@ impl Reply {
             Self::Value(None) => "no value".into(),
             Self::Page { pairs, next } => format!("{} pairs, next is {next}", pairs.len()),
             Self::EpochNotMatch(located) => {
-                let names: Vec<String> = located
-                    .iter()
-                    .map(|l| {
-                        format!(
-                            "{} {} @ {}",
-                            l.descriptor.shard, l.descriptor.range, l.descriptor.epoch
-                        )
-                    })
-                    .collect();
+                let names: Vec<_> = located.iter().map(|it| it.descriptor.to_string()).collect();
                 format!("stale epoch, now: {}", names.join(", "))
             }
             Self::NotLeader(Some(node)) => format!("not leader, try {node}"),

@@ -374,7 +374,7 @@ impl Simulation {
     #[must_use]
     #[doc(hidden)]
     pub fn scene_details(&self) -> SceneDetails {
-        SceneDetails::read(&self.cluster, &self.observer.history)
+        self.observer.scene_details(&self.cluster)
     }
 
     /// The accepted splits, moves, merges, transfers and drains with their results, oldest first.
@@ -436,6 +436,7 @@ impl Simulation {
             phase: phases.state(session.run().script_awaits_phase()),
             reading,
             lesson_run: scenario.filter(|it| it.lesson.style == Style::Article).map(|it| it.run),
+            is_about_shards: scenario.is_some_and(|it| it.lesson.is_about_shards()),
             rule_off: Scenario::rule_off(scenario, &cluster.options),
             lesson_about,
         };
@@ -572,7 +573,7 @@ impl Simulation {
         self.log.causes_of(event)
     }
 
-    /// The messages between nodes in a period of any length, in nanoseconds, with its elections, splits and snapshots.
+    /// The messages in a period of any length, in nanoseconds, with its elections, splits and snapshots.
     #[must_use]
     #[doc(hidden)]
     pub fn message_diagram(&self, period: std::ops::RangeInclusive<u64>) -> MessageDiagram {
@@ -588,7 +589,7 @@ fn observe(
     narrator: &mut Narrator,
     listener: Option<&Listener>,
 ) {
-    let mut read_events = |observer: &mut Observer| {
+    let mut read_events = |observer: &mut Observer, narrator: &mut Narrator| {
         observer.observe(cluster, |event| {
             let meaning = history.note(event, cluster);
             narrator.note(event, &meaning, cluster, history);
@@ -598,15 +599,15 @@ fn observe(
         narrator.update(cluster, &observer.history, history);
     };
     cluster.runtime.enter(Owner::WORLD, || {
-        read_events(observer);
+        read_events(observer, narrator);
         let seen = cluster.trace.seq();
         cluster.inject_postponed();
         cluster.repeat_requests();
-        phases.progress(cluster, observer);
+        phases.progress(cluster, observer, narrator);
         // If woken tasks were left for the next step, the run would depend on how far its caller advances at a time.
         cluster.runtime.run_ready();
         if cluster.trace.seq() > seen {
-            read_events(observer);
+            read_events(observer, narrator);
         }
     });
 }

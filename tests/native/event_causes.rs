@@ -277,7 +277,7 @@ fn commands_that_overlap_keep_their_own_steps() {
         );
         assert_traced(&run, "transfers the leadership", "given: transfer leader shard_b n2");
         assert_traced(&run, "shard_b: remove n3", "given: move");
-        assert_traced(&run, "epoch 2.2 on", "add learner n4");
+        assert_traced(&run, "epoch 2 (config 2) on", "add learner n4");
     }
     let transfers = "transfer_leader shard_a n2; transfer_leader shard_b n3; wait 300 ms";
     let run = run_and_wait(

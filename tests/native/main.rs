@@ -42,6 +42,7 @@ mod leaks;
 mod lease_reads;
 mod lesson_files;
 mod lessons;
+mod maps;
 mod merges;
 mod narrator;
 mod outages;

@@ -65,13 +65,12 @@ const SEEDS: [u64; 4] = [7, 8, 9, 10];
 
 #[test]
 fn the_four_phases_tell_each_of_their_steps() {
-    let all = "start leader commit hot propose-split apply-split split child-leads write-passes two-shards room snapshot \
+    let all = "start leader commit hot propose-split apply-split split child-leads write-passes refusal stale-route \
+               two-shards room snapshot \
                add-learner caught-up promote joint leave-joint transfer remove destroy won-back";
-    let mut has_stale_route = false;
     for seed in 1..=8 {
         let story = Story::of("phase 4; wait 1 s", seed);
         let told = |topic| story.checker.told.iter().find(|it| it.topic == topic);
-        has_stale_route |= told("stale-route").is_some();
         assert!(told("won-back").is_some_and(|it| it.text.contains("share")), "seed {seed}");
         assert!(told("two-shards").is_some_and(|it| it.text.contains("n1")), "seed {seed}");
         assert_eq!(story.told, [], "seed {seed}");
@@ -79,7 +78,6 @@ fn the_four_phases_tell_each_of_their_steps() {
             assert!(told(topic).is_some(), "seed {seed}: {topic}");
         }
     }
-    assert!(has_stale_route);
 }
 
 /// Each of these sentences is false a moment before the narrator tells it, and the checker says so.
@@ -134,7 +132,7 @@ fn commands_get_the_story_of_the_phases() {
     for seed in SEEDS {
         let story = Story::of(script, seed);
         story.assert_tells(
-            "split-requested propose-split apply-split split two-shards child-leads two-shards \
+            "split-requested propose-split apply-split split child-leads two-shards split child-leads two-shards \
              move-requested room snapshot add-learner promote joint leave-joint transfer remove destroy moved \
              merge-start merge-propose merge-freeze merge-confirm merge-decide merge-absorb merged \
              transfer-requested transfer leads",

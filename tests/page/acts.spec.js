@@ -5,6 +5,7 @@ import {
   columnOf,
   expect,
   inject,
+  mapOf,
   open,
   openTab,
   placement,
@@ -28,7 +29,7 @@ test('the slider chooses a key, and the shard splits there', async ({ page }) =>
   await key.press('ArrowRight');
   await expect(key).toHaveAttribute('aria-valuetext', 'key 52 in shard_a');
   await button(page, 'Split here').click();
-  await expect(page.locator('.range').nth(1)).toContainText('keys 52–200');
+  await expect(mapOf(page).nth(1)).toContainText('keys 52–200');
   await key.fill('52');
   await expect(key).toHaveAttribute('aria-valuetext', 'key 52 in shard_b');
   await expect(button(page, 'Split here')).toBeDisabled();
@@ -81,7 +82,7 @@ test('a node is frozen and resumed', async ({ page }) => {
   await runPhases(page, 1);
   await select(page, 'node:2');
   await expect(button(page, 'Resume')).toBeHidden();
-  await inject(page, 'Freeze');
+  await inject(page, 'Suspend');
   await expect(columnOf(page, 2)).toHaveText('n2 paused');
   await inject(page, 'Resume');
   await expect(columnOf(page, 2)).toHaveText('n2');

@@ -7,6 +7,7 @@ import {
   digest,
   drag,
   expect,
+  mapOf,
   open,
   placement,
   pointOf,
@@ -57,7 +58,7 @@ test('the phases continue from a dragged cut, and end with its result', async ({
     await reachPhase(page, 1);
     await cutOf(page).fill(String(key));
     await button(page, 'Next phase').click();
-    await expect(page.locator('.range').nth(1)).toContainText(`${key}–200`);
+    await expect(mapOf(page).nth(1)).toContainText(`${key}–200`);
     await expect(page.getByTestId('branches').getByRole('listitem')).toHaveCount(branches);
   }
 });
@@ -102,7 +103,7 @@ test('a drag during a move keeps that move', async ({ page }) => {
   await open(page);
   await drag(page, 'shard_a on n2', 4, { beforeDrop: () => page.keyboard.down('Shift') });
   await page.keyboard.up('Shift');
-  await expect(page.locator('#headline')).toContainText('The placement scheduler will put');
+  await expect(page.locator('#headline')).toContainText('Placement will put');
   await drag(page, 'shard_a on n3', 5);
   await expectCells(page, 'L – – F F');
 });

@@ -35,13 +35,13 @@ test('in lecture view, all text has at least 20 px, and a clicker goes through t
   await expect(page.locator('.client:not(.idle)').first()).toBeInViewport();
   const headline = page.locator('#headline');
   await page.keyboard.press('ArrowDown');
-  await expect(headline).toContainText('The split is one entry');
+  await expect(headline).toContainText('Placement orders a split: one entry');
   await expect(button(page, 'Play')).toBeVisible();
   await page.keyboard.press('ArrowRight');
   await expect(headline).toContainText('applies it and splits its replica');
   await expect.poll(() => smallTexts(page)).toEqual([]);
   await page.keyboard.press('PageUp');
-  await expect(headline).toContainText('The split is one entry');
+  await expect(headline).toContainText('Placement orders a split: one entry');
   await button(page, 'Next phase').click();
   await reachPhase(page, 2);
   await page.keyboard.press('Escape');

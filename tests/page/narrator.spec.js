@@ -50,7 +50,7 @@ test('while the run is paused, a command plays up to its answer', async ({ page 
   await expectAnswer(page, 'Let n3 lead shard_a', /^n3 now leads shard_a/);
   expect(await placement(page)).toEqual({ shard_a: 'F F L – –' });
   // Each step has the evidence and the code of the same step in the phases.
-  await page.getByRole('link', { name: /The split is one entry/ }).click();
+  await page.getByRole('link', { name: /Placement orders a split: one entry/ }).click();
   await expect(page.locator('#evidence')).toContainText('key: 59, child: shard_b');
   await expect.poll(() => nodesWith(page, 'open', 'split at 59')).toEqual(['n1']);
   await expect(page.locator('#explain')).toContainText('Code: ');

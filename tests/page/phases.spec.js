@@ -7,6 +7,7 @@ import {
   columnOf,
   digest,
   expect,
+  mapOf,
   open,
   PLACEMENT,
   placement,
@@ -196,8 +197,8 @@ test('the key bar shows each range and its flow to the leader', async ({ page })
   await runPhases(page, 2);
   const ranges = page.locator('.range');
   await expect(ranges).toHaveCount(2);
-  await expect(ranges.nth(0)).toContainText('keys 1–100');
-  await expect(ranges.nth(1)).toContainText('keys 101–200');
+  await expect(mapOf(page).nth(0)).toContainText('keys 1–100');
+  await expect(mapOf(page).nth(1)).toContainText('keys 101–200');
   await expect(ranges.nth(1)).toContainText('requests/s');
   await expect(page.locator('.flow')).toHaveCount(2);
   await expect(page.locator('.flow.shut')).toHaveCount(0);

@@ -270,7 +270,16 @@ export async function pointOf(element, part = 0.5) {
  * @param {string} name such as `shard_a on n1`
  */
 export function chipOf(page, name) {
-  return page.locator(`.chip[aria-label*="${name}"]:not(.tombstone)`);
+  return page.locator(`.chip[aria-label*="${name}"]`);
+}
+
+/**
+ * The ranges in somebody's map of the shards.
+ * @param {Page} page
+ * @param {string} [owner] such as `c1`
+ */
+export function mapOf(page, owner = 'placement') {
+  return page.locator(`.stage [data-testid=map][data-owner=${owner}]`);
 }
 
 /**

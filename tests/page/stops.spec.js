@@ -4,6 +4,7 @@ import { expectAccessible } from './axe.js';
 import {
   button,
   expect,
+  mapOf,
   nextStop,
   nodesWith,
   open,
@@ -24,7 +25,7 @@ import {
  * @param {'a' | 'b'} shard
  */
 const chips = (page, shard, node = 'n') =>
-  page.locator(`.chip:not(.tombstone)[aria-label^="shard_${shard} on ${node}"]`);
+  page.locator(`.chip[aria-label^="shard_${shard} on ${node}"]`);
 /** @param {string} sentence */
 const nodeIn = (sentence) => /n\d/.exec(sentence)?.[0];
 /** @param {Page} page */
@@ -49,7 +50,7 @@ const PICTURES = {
     await expect.poll(() => nodesWith(page, 'open', 'split at 101')).toEqual(['n1']);
     await expectQuorums(page, [/1 of 3.*2/]);
     await expect(page.locator('.parcel').first()).toContainText('split at 101');
-    await expect(evidence(page)).toContainText('key: 101, child: shard_b, epoch: v1');
+    await expect(evidence(page)).toContainText('key: 101, child: shard_b, epoch: 1');
     await expect(chips(page, 'b')).toHaveCount(0);
   },
   async 'apply-split'(page, sentence) {
@@ -75,12 +76,21 @@ const PICTURES = {
     await expect(client).not.toHaveAccessibleName(/try 2/);
     await expect(page.getByTestId('entry').first()).toBeVisible();
   },
+  async refusal(page, sentence) {
+    const client = /client (\d)/.exec(sentence)?.[1];
+    await expect(mapOf(page, `c${client}`)).toHaveAccessibleName(
+      /^shard_a, keys 1–200, .*outdated/,
+    );
+    await expect(mapOf(page, `c${client}`).locator('.outdated')).toBeVisible();
+  },
   async 'stale-route'(page, sentence) {
     const client = /client \d/.exec(sentence.toLowerCase())?.[0];
     await expect(page.locator('.client[data-subject]')).toHaveAccessibleName(
       new RegExp(`${client}.*try 2`),
     );
-    await expect(page.getByText(`${client} now knows epoch 2`)).toBeVisible();
+    await expect(mapOf(page, `c${client?.at(-1)}`).last()).toHaveAccessibleName(
+      /^shard_b.*epoch 2/,
+    );
   },
   async 'two-shards'(page) {
     await expect
@@ -119,7 +129,7 @@ const PICTURES = {
     await expectQuorums(page, [/2 of 2/]);
   },
   async destroy(page) {
-    await expect(page.locator('.chip.tombstone')).toHaveCount(3);
+    await expect(page.getByTestId('tombstone')).toHaveCount(3);
     await expectRow(page, /^– – – /);
   },
   async 'won-back'(page) {
@@ -171,8 +181,7 @@ for (const [device, width, height, colorScheme, tag] of VIEWS) {
       expect(overflows, sentence).toBe(false);
       if (device === 'a phone' || tag.length > 0) await expectAccessible(page);
     }
-    // With some seeds, phase 2 ends before a client is refused.
-    expect(new Set([...seen, 'stale-route'])).toEqual(new Set(Object.keys(PICTURES)));
+    expect(new Set(seen)).toEqual(new Set(Object.keys(PICTURES)));
     // One more click breaks something, and a click back returns to the moment before.
     await nextStop(page, press);
     await expect(button(page, 'Restart n1')).toBeVisible();
@@ -206,7 +215,7 @@ test('on a phone, the first view says what this is, and each sentence opens its 
   await expect(dialog).toContainText('TiKV: exec_batch_split');
   await expectAccessible(page);
   await page.keyboard.press('Escape');
-  await expect(page.locator('.range').last()).toContainText('101–200');
+  await expect(page.locator('.range').last()).toHaveAccessibleName(/101–200/);
 });
 
 test('no click is lost, however quickly they come', { tag: '@nightly' }, async ({ page }) => {

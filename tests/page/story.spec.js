@@ -29,7 +29,7 @@ test('the sentences of a phase stay, and each one leads to its moment', {
   await expect(last).toHaveAttribute('aria-current', 'step');
   await first.click();
   await expect(page.locator('#headline')).toHaveText(
-    'The split is one entry (✂) in the log, like any write.',
+    'Placement orders a split: one entry (✂) in the log, like any write.',
   );
   await expect.poll(() => timeOf(page)).toBeLessThan(endNs);
   // The scene is at that moment, too, and nothing of the story is lost.
@@ -56,7 +56,9 @@ test('arrow keys go through the story, and on into the next phase', { tag: '@nig
   await expect(headline).toHaveText(newest);
   // There is no later sentence yet, so the run plays up to the next one.
   await page.keyboard.press('ArrowDown');
-  await expect(headline).toHaveText('The split is one entry (✂) in the log, like any write.');
+  await expect(headline).toHaveText(
+    'Placement orders a split: one entry (✂) in the log, like any write.',
+  );
   await expect(button(page, 'Play')).toBeVisible();
   await expect(page.locator('body')).toHaveAttribute('data-phase', 'busy');
   await button(page, 'Next phase').click();
@@ -72,7 +74,10 @@ test('a command in the past ends the story that followed', { tag: '@nightly' }, 
   await expect(page.locator('.range')).toHaveCount(1);
   await select(page, 'node:3');
   await inject(page, 'Isolate');
-  await expect(sentences(page)).toHaveText([/^The split is one entry/, /^n3 has lost contact/]);
+  await expect(sentences(page)).toHaveText([
+    /^Placement orders a split: one entry/,
+    /^n3 has lost contact/,
+  ]);
 });
 
 test('every sentence can be read before the next one comes, even with late frames', {

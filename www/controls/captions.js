@@ -110,10 +110,11 @@ export class CaptionSteps {
       // The last caption may lie before the end of the run, and a command in the past would open a branch.
       await session.playback.seek(store.state.headNs);
       await session.commands.submit(command);
-      // An outage and a move have their sentences at once. A repair or a harmless crash takes time to show,
-      // but that would skip the sentences of a running phase.
+      // An outage has its sentence at once. A repair or a harmless crash takes time to show, but that would skip the
+      // sentences that the narrator still has to tell.
       const isOutage = command.type === 'crash' && statementOf(store.state)?.kind !== 'harmless';
-      const isTold = isOutage || command.type === 'move' || store.state.view?.phase.running;
+      const isTold =
+        isOutage || store.state.commentary?.owesAnswer || store.state.view?.phase.running;
       if (!isTold) await session.playback.playEffect();
     }
     if (continuation === 'command' || !continuation) return;

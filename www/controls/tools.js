@@ -118,11 +118,15 @@ export class Tools {
   }
 
   /**
-   * Crashes nodes, or restarts them if all are down.
-   * @param {number[]} [ids] the selected one if it is left out
+   * Crashes placement or nodes, or restarts them if all are down.
+   * @param {number[] | 'placement'} [target] the selection if it is left out
    */
-  toggleCrash(ids = [this.store.state.selection.node]) {
+  toggleCrash(target) {
+    const { kind, node } = this.store.state.selection;
+    const ids = target ?? (kind === 'placement' ? kind : [node]);
     this.session.commands.submitTogether(({ view }) => {
+      if (ids === 'placement')
+        return [{ type: view?.placementDown ? 'restart_placement' : 'crash_placement' }];
       const nodes = view?.nodes.filter(({ id }) => ids.includes(id)) ?? [];
       if (nodes.length === 0)
         this.store.set({ notice: 'Select a node first: K then crashes it, or restarts it' });

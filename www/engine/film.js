@@ -23,8 +23,8 @@ import { nodeAtEnd } from '../model/selection.js';
 
 /** The limits on messages and events in the Messages panel, and on events in a list. */
 const [MESSAGES_MAX, MESSAGE_EVENTS_MAX, EVENTS_MAX] = [600, 300, 1000];
-/** With more messages than this, the Messages panel leaves out the frequent kinds. */
-const [UNFOLDED_MAX, FOLDED] = [300, ['append', 'heartbeat', 'read_index']];
+/** With more messages than this, the Messages panel leaves out the routine ones. */
+const UNFOLDED_MAX = 300;
 
 /** An older message has either arrived or is held, and the frame lists the held ones. */
 const FLIGHT_MAX_NS = 1e9;
@@ -113,8 +113,7 @@ export class Film {
     for (let i = this.#countSentUntil(timeNs) - 1; i >= 0; i -= 1) {
       const sent = this.messages[i];
       if (!sent || sent.sentNs < timeNs - FLIGHT_MAX_NS) break;
-      const { kind, reply, shard, sentNs, endedNs } = sent;
-      const [from, to] = /** @type {const} */ ([`n${sent.from}`, `n${sent.to}`]);
+      const { kind, reply, shard, from, to, sentNs, endedNs } = sent;
       if (endedNs !== null && endedNs < timeNs) continue;
       const same = known.find((one) => one.sentNs === sentNs && one.from === from && one.to === to);
       const rest = { ok: true, bytes: 0, summary: '', dueNs: endedNs };
@@ -171,8 +170,7 @@ export class Film {
     /** @type {(startNs: number, endNs: number | null) => boolean} */
     const overlaps = (startNs, endNs) => startNs <= toNs && (endNs ?? toNs) >= fromNs;
     const all = this.messages.filter(({ sentNs, endedNs }) => overlaps(sentNs, endedNs));
-    const listed =
-      all.length > UNFOLDED_MAX ? all.filter(({ kind }) => !FOLDED.includes(kind)) : all;
+    const listed = all.length > UNFOLDED_MAX ? all.filter(({ isRoutine }) => !isRoutine) : all;
     const messages = listed
       .slice(-MESSAGES_MAX)
       .map((one) => ((one.endedNs ?? 0) > nowNs ? { ...one, endedNs: null, arrived: null } : one));

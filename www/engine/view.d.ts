@@ -426,7 +426,7 @@ export type Client = {
   attempts: number,
   /** Why its last attempt failed, in a sentence; empty if no attempt has failed. */
   lastError: string,
-  /** The last update of its routing cache, such as `shard_a version 1 → 2`; empty before the
+  /** The last update of its routing cache, such as `shard_a epoch 1 → 2`; empty before the
  * first one. */
   lastRouteUpdate: string,
   /** Time since that update. */
@@ -443,10 +443,8 @@ export type Client = {
   unknown: number, };
 
 export type ClientHistory = {
-  /** The client's latest requests, oldest first. */
+  /** Their latest requests, oldest first. */
   requests: Array<RequestLine>,
-  /** The leader that the client has cached for each shard; empty until the first split. */
-  routes: Array<string>,
   /** Which nodes the client reaches, unless that is all of them. */
   reach: Array<string>,
   /** The key and the value that the page offers for a request by hand. */
@@ -541,7 +539,11 @@ export type Commentary = {
   /** Whether the election timers are held. */
   holdsTimers: boolean,
   /** The requests of a lesson or of commands, unless the run has a load. */
-  client: ClientHistory | null, };
+  client: ClientHistory | null,
+  /** The latest attempts of the requests that commands have given to clients. */
+  attempts: Array<OpenRequest>,
+  /** Whether the run belongs to a lesson in which shards change. */
+  isAboutShards: boolean, };
 
 export type ComparedEvent = {
   /** When it happened in each run. */
@@ -686,16 +688,16 @@ export type Fault = { "kind": "crash", node: number, } | { "kind": "pause", node
 export type Focus = {
   /** The shards that it is about; the others fold. Empty for all. */
   shards: Array<number>,
-  /** The log that is open. */
-  log: LogRows | null,
-  /** The quorums of that log's subject, or else of its replicas. */
+  /** The logs that are open. */
+  logs: Array<LogRows>,
+  /** The quorums of the first log's subject, or else of its replicas. */
   quorums: Array<Quorum>,
   /** At most one for each replica. */
   remarks: Array<Remark>,
   /** The id and the content of each message that matters, the most important first. */
   labels: Array<[number, string]>,
-  /** A client whose route was refused, and its new routes. */
-  rerouted: [number, Array<string>] | null,
+  /** Whether it is about what placement, clients and replicas believe, so that their maps matter more than a log. */
+  isAboutMaps: boolean,
   /** `None` unless the stage shows every entry and message of a single shard. */
   paper: Paper | null, };
 
@@ -938,7 +940,7 @@ export type MessageDiagram = {
   messages: Array<SentMessage>,
   /** The major events, in order. */
   events: Array<EventView>,
-  /** How many heartbeats, entries and confirmations of reads are left out, because there are too many. */
+  /** How many routine messages are left out, because there are too many. */
   folded: number,
   /** Before this time, other messages are missing too. */
   completeFromNs: number,
@@ -952,6 +954,8 @@ export type Milestone = { "kind": "elected" } | { "kind": "phaseCompleted",
   phase: number, } | { "kind": "fault",
   /** What it does. */
   effects: Array<Effect>, } | { "kind": "repair" };
+
+export type MissedChange = "split" | "merge" | "removal";
 
 export type MissingVoter = {
   /** Its node. */
@@ -1032,6 +1036,22 @@ export type Obstacle = { "kind": "noQuorum",
   next: number | null, } | { "kind": "jointConfiguration",
   /** The voters that cannot take part. */
   missing: Array<MissingVoter>, };
+
+export type OpenRequest = {
+  /** The ids of the request, and of the reply once that is sent. */
+  messages: Array<number>,
+  /** Such as `Read`. */
+  name: string,
+  /** The sender. */
+  client: number,
+  /** The node of the receiver. */
+  to: number,
+  /** The key, and the route that the client has for it. */
+  fields: Array<[string, string]>,
+  /** Whether each check has passed, and the check in the receiver's words. Empty until the reply is sent. */
+  checks: Array<[boolean, string]>,
+  /** The result. Empty until the reply is sent. */
+  reply: Array<[string, string]>, };
 
 export type Operation = {
   /** Its client. */
@@ -1214,6 +1234,20 @@ export type PlacementRow = {
   name: string,
   /** One cell for each node: `L`, `F`, `N`, `C`, `U` or `–`. */
   cells: Array<string>, };
+
+export type Plan = {
+  /** The shard's id. */
+  shard: number,
+  /** Such as `Move shard_b to n4 and n5`. */
+  title: string,
+  /** The figures that placement has compared; empty if an operator has asked for the change. */
+  reason: string,
+  /** Its steps in their order. */
+  steps: Array<string>,
+  /** How many of them are done. The next one is under way. */
+  done: number,
+  /** The number of other changes that are under way. */
+  others: number, };
 
 export type Position = {
   /** Why the run stopped there. */
@@ -1444,6 +1478,8 @@ export type Replica = {
   progress: Array<Progress>,
   /** Whether it is waiting for another replica on its node to apply the split that gives it its data. */
   awaitsSplit: boolean,
+  /** The change of its shard that it does not know of. */
+  missed: MissedChange | null,
   /** Whether a command stops it from applying entries. */
   applyHeld: boolean,
   /** Whether it sleeps because its shard is idle. */
@@ -1478,6 +1514,8 @@ export type ReportSection = {
   code: string, };
 
 export type RequestLine = {
+  /** The id of its client. */
+  client: number,
   /** Such as `#2 write key 3 = 20`. */
   name: string,
   /** Such as `done` or `waiting`. */
@@ -1500,10 +1538,12 @@ export type Route = {
   last: number,
   /** Epoch version. */
   version: number,
-  /** The leader, as far as the client knows. */
+  /** The leader, as far as the map's owner knows. */
   leader: number | null,
   /** Whether the entry is out of date: the shard has a newer version or another leader. */
-  stale: boolean, };
+  stale: boolean,
+  /** The first and last keys of the parts that another shard has, or that the named node no longer serves. */
+  outdated: Array<[number, number]>, };
 
 export type RowEntry = {
   /** The replica's id. */
@@ -1572,6 +1612,16 @@ export type SceneDetails = {
   snapshots: Array<SnapshotKeys>,
   /** The replicas of merged shards that their own node has not absorbed yet. The view leaves them out. */
   unabsorbed: Array<Replica>,
+  /** The tombstones on the nodes' disks. Empty if there are too many shards to draw them. */
+  tombstones: Array<Tombstone>,
+  /** The first and last keys of the ranges that no replica has. */
+  orphaned: Array<[number, number]>,
+  /** The same for the keys that two replicas have served. */
+  contested: Array<[number, number]>,
+  /** The newest change that placement has not finished. */
+  plan: Plan | null,
+  /** The id and the content of each order in flight. */
+  orders: Array<[number, string]>,
   /** The groups of nodes between which all links are cut; empty without a partition. */
   sides: Array<PartitionSide>,
   /** The messages that were lost a moment ago. */
@@ -1626,10 +1676,12 @@ export type SentMessage = {
   reply: boolean,
   /** The shard that it is about. */
   shard: number | null,
-  /** The sender. */
-  from: number,
+  /** The sender: `n1`, `c1` or `placement`. */
+  from: Message['from'],
   /** The receiver. */
-  to: number,
+  to: Message['to'],
+  /** Whether there are many like it: heartbeats, entries, and the requests of clients. */
+  isRoutine: boolean,
   /** When it was sent. */
   sentNs: number,
   /** When it was delivered or lost; `None` while it is in flight. */
@@ -1781,6 +1833,8 @@ export type StepCaption = {
   shard: number | null,
   /** The nodes that it is about; empty for all. */
   nodes: Array<number>,
+  /** The client whose map it is about. */
+  client: number | null,
   /** When its picture is clearest, such as while its message travels; `None` until that is known. */
   holdsNs: number | null,
   /** Whether playback stops at that moment, because the reader may want to act. */
@@ -1880,7 +1934,17 @@ export type TestAssertions = {
   /** The digest is unchanged. This holds only for the build that made the recording. */
   sameDigest: boolean, };
 
-export type Topic = "" | "add-learner" | "answer" | "applied" | "apply-split" | "balancing" | "campaign" | "caught-up" | "child-leads" | "clocks" | "commit" | "compacted" | "confirming" | "copied" | "crash" | "deposed" | "destroy" | "diverged" | "drain" | "dropped" | "ending" | "first-commit" | "half-lost" | "healed" | "held" | "hot" | "is-hot" | "isolated" | "joint" | "late" | "leader" | "leads" | "learner-given-up" | "lease-ended" | "leave-joint" | "lesson" | "load" | "logged" | "majority" | "merge-absorb" | "merge-cancelled" | "merge-confirm" | "merged" | "merge-decide" | "merge-freeze" | "merge-propose" | "merge-start" | "minority" | "mismatch" | "moved" | "move-requested" | "not-carried-out" | "not-resent" | "not-won" | "old-entry" | "overwritten" | "own-learners" | "own-split" | "pre-vote" | "promote" | "propose-split" | "refused" | "remove" | "repaired" | "replacing" | "request" | "resent" | "restart" | "room" | "script-waits" | "separated" | "silence" | "slept" | "snapshot" | "split" | "split-lost" | "split-requested" | "split-vote" | "stale-read" | "stale-route" | "start" | "stepped-down" | "stuck" | "timers" | "transfer" | "transfer-failed" | "transfer-requested" | "two-shards" | "vote" | "woke" | "won" | "won-back" | "write-passes" | "written";
+export type Tombstone = {
+  /** The replica's id. */
+  id: number,
+  /** Its shard. */
+  shard: number,
+  /** Its node. */
+  node: number,
+  /** The node to which a refusal is on its way. */
+  refuses: number | null, };
+
+export type Topic = "" | "add-learner" | "answer" | "applied" | "apply-split" | "balancing" | "campaign" | "caught-up" | "child-leads" | "clocks" | "commit" | "compacted" | "confirming" | "copied" | "crash" | "deposed" | "destroy" | "diverged" | "drain" | "dropped" | "ending" | "first-commit" | "half-lost" | "healed" | "held" | "hot" | "is-hot" | "is-large" | "isolated" | "joint" | "late" | "late-destroy" | "late-merge" | "late-snapshot" | "late-split" | "leader" | "leads" | "learner-given-up" | "lease-ended" | "leave-joint" | "lesson" | "load" | "located" | "logged" | "lookup" | "majority" | "merge-absorb" | "merge-cancelled" | "merge-confirm" | "merged" | "merge-decide" | "merge-freeze" | "merge-propose" | "merge-start" | "minority" | "mismatch" | "moved" | "move-requested" | "not-carried-out" | "not-resent" | "not-won" | "old-entry" | "overwritten" | "own-learners" | "own-split" | "placement-back" | "placement-down" | "pre-vote" | "promote" | "propose-split" | "refusal" | "refused" | "remove" | "repaired" | "replacing" | "request" | "resent" | "restart" | "retry" | "room" | "script-waits" | "second-snapshot" | "separated" | "silence" | "slept" | "snapshot" | "split" | "split-lost" | "split-requested" | "split-vote" | "stale-read" | "stale-route" | "start" | "stepped-down" | "stuck" | "timers" | "told-removed" | "tombstone-refuses" | "transfer" | "transfer-failed" | "transfer-requested" | "two-shards" | "vote" | "woke" | "won" | "won-back" | "write-passes" | "written";
 
 export type Traffic = {
   /** The kind. */
@@ -1968,6 +2032,8 @@ export type View = {
   logs: Array<Log>,
   /** Shards × nodes, as the placement table shows them. */
   placement: Array<PlacementRow>,
+  /** What placement would answer to a lookup, by range. Empty if the source does not know that. */
+  placementMap: Array<Route>,
   /** What placement is doing or waiting for, in a sentence; empty if it has no work. */
   placementNote: string,
   /** Whether placement is down. */

@@ -6,7 +6,7 @@ import { hue, nodeName } from '../format.js';
 import { shardName } from '../model/selection.js';
 import { svg } from '../vendor/lit-html.js';
 import { Cells, cellsOf, outlineOf, pathOfCells } from './cells.js';
-import { fitting } from './measure.js';
+import { fitting, widthOf } from './measure.js';
 import { cornerOf } from './places.js';
 import { cellFinder } from './rows.js';
 
@@ -18,6 +18,9 @@ import { cellFinder } from './rows.js';
 /** The keys rest for a moment, so that one sees where they come from. */
 /** @type {KeyframeAnimationOptions} */
 const SLIDE = { delay: 250, duration: 650, easing: 'ease-in-out', fill: 'backwards' };
+
+/** The room for the number of a key within its cell, if there is none above it. */
+const KEY_INSET = 8;
 
 export class Blocks {
   /** @param {SVGGElement} root */
@@ -52,6 +55,7 @@ export class Blocks {
     this.blocks.update(shown, (block, place) => {
       block.element.toggleAttribute('data-receded', place.isReceded);
       block.draw(place, keys.get(place.replica.id), view, cellOf);
+      block.mark(place, view, details?.contested ?? [], cellOf);
     });
     if (animates)
       for (const [child, parent] of handovers(now, before)) this.#slideOut(child, parent);
@@ -123,9 +127,21 @@ class Block {
     this.cells = new Cells();
     this.written = createSvg('path', { class: 'written' });
     this.seam = createSvg('path', { class: 'seam' });
+    this.outdated = createSvg('path', { class: 'outdated' });
+    this.contested = createSvg('path', { class: 'stray' });
     this.values = createSvg('g');
-    const { outline, cells, written, seam, values } = this;
-    this.element = createSvg('g', {}, outline, cells.element, written, seam, values);
+    const { outline, cells, outdated, contested, written, seam, values } = this;
+    this.element = createSvg(
+      'g',
+      {},
+      outline,
+      cells.element,
+      outdated,
+      contested,
+      written,
+      seam,
+      values,
+    );
     this.drawn = '';
   }
 
@@ -177,6 +193,28 @@ class Block {
   }
 
   /**
+   * Marks the keys that are no longer its own, and those that two replicas have served.
+   * @param {PlaceWithKeys} place
+   * @param {View} view
+   * @param {[number, number][]} contested
+   * @param {(key: number) => number} cellOf
+   */
+  mark({ replica: { shard, range, missed }, grid }, view, contested, cellOf) {
+    const pathOf = (/** @type {number} */ first, /** @type {number} */ last) => {
+      const span = { first: Math.max(grid.first, first), last: Math.min(grid.last, last) };
+      return range && span.first <= span.last ? pathOfCells(grid, cellsOf(span)) : '';
+    };
+    const kept = missed === 'split' && view.shards.find(({ id }) => id === shard);
+    const from = kept ? cellOf(kept.last + 1) : missed === 'removal' ? grid.first : grid.last + 1;
+    setAttribute(this.outdated, 'd', pathOf(from, grid.last));
+    setAttribute(
+      this.contested,
+      'd',
+      contested.map(([a, b]) => pathOf(cellOf(a), cellOf(b))).join(''),
+    );
+  }
+
+  /**
    * The line after the last key, along which a split has just cut.
    * @param {Grid} grid
    * @param {boolean} isShown
@@ -201,12 +239,16 @@ function drawValues(grid, values, firstKey) {
   const { nameH, w, h } = grid;
   const size = Math.min(15, h * 0.66);
   return cellsOf({ first: 0, last: nameH === undefined ? -1 : grid.columns - 1 }).map((cell) => {
-    const [key, x] = [firstKey + cell, (cell + 0.5) * w - 1.5];
+    const key = firstKey + cell;
     const value = values.find(([own]) => own === key)?.[1] ?? '';
+    const fitsBoth = Math.max(widthOf(value, size, true), size) + 4 + KEY_INSET <= w;
+    const inset = !nameH && fitsBoth ? KEY_INSET : 0;
+    const x = (cell + 0.5) * w - 1.5 + inset / 2;
     const isStray = cell < grid.first || cell > grid.last;
     if (isStray && !value) return [];
     return svg`${isStray ? svg`<path class="stray" d=${pathOfCells(grid, [cell])}></path>` : []}
       <text class="key" x=${x} y="-3">${nameH ? fitting([`key ${key}`, `${key}`], w - 2, 10) : ''}</text>
-      <text class="value" x=${x} y=${h / 2 + size * 0.36 - 1.5} .style=${`font-size: ${size}px`}>${fitting([value], w - 4, size, true)}</text>`;
+      ${inset ? svg`<text class="key within ${value ? 'filled' : ''}" x=${cell * w + 2} y=${h / 2 + 2}>${key}</text>` : []}
+      <text class="value" x=${x} y=${h / 2 + size * 0.36 - 1.5} .style=${`font-size: ${size}px`}>${fitting([value], w - 4 - inset, size, true)}</text>`;
   });
 }

@@ -6,7 +6,7 @@ import { nothing, svg } from '../vendor/lit-html.js';
 import { pathOf } from './geometry.js';
 import { widthOf } from './measure.js';
 
-/** @import { PaperCall } from '../types.d.ts' */
+/** @import { OpenRequest, PaperCall } from '../types.d.ts' */
 /** @import { Box, Geometry } from './geometry.js' */
 
 /** Words that stay together: a plain part, and a bold one. @typedef {{ plain: string, bold: string, look: string }} Item */
@@ -41,21 +41,22 @@ export function drawCall(call, indexes, geometry) {
   return svg`<g class="call">
     <path class="way" d=${pathOf(way)}></path><circle cx=${way.to.x} cy=${way.to.y} r="2.5"></circle>
     ${drawCompared(from, compared[0])}${drawCompared(to, compared[1])}
-    ${box ? drawCard(call, { ...box, y: box.y - lane, h: box.h + lane }) : nothing}
+    ${box ? drawCard(call, nodeName(from), { ...box, y: box.y - lane, h: box.h + lane }) : nothing}
   </g>`;
 }
 
 /**
- * @param {PaperCall} call
+ * @param {PaperCall | OpenRequest} call
+ * @param {string} sender
  * @param {Box} box
  */
-function drawCard({ name, from, to, fields, checks, reply }, { x, y, w, h }) {
+export function drawCard({ name, to, fields, checks, reply }, sender, { x, y, w, h }) {
   /** @type {(plain: string, bold?: string, look?: string) => Item} */
   const item = (plain, bold = '', look = '') => ({ plain, bold, look });
   const field = (/** @type {[string, string]} */ [key, value]) => item(`${key} `, value);
   const receiver = nodeName(to);
   const groups = [
-    [item('', `${name} ${nodeName(from)} → ${receiver}`, 'title'), ...fields.map(field)],
+    [item('', `${name} ${sender} → ${receiver}`, 'title'), ...fields.map(field)],
     checks.map(([passes, text]) =>
       item(`${passes ? '✓' : '✕'} ${text}`, '', passes ? 'good' : 'bad'),
     ),

@@ -257,19 +257,19 @@ function drawHead({ node, label, isTrouble, inHead, look, isSelected }, geometry
 }
 
 /**
- * The switch that crashes these nodes, or restarts them.
- * @param {number[]} ids
+ * The switch that crashes these nodes or placement, or restarts them.
+ * @param {number[] | 'placement'} target
  * @param {string} name
  * @param {boolean} isOff
  * @param {import('./geometry.js').Point} middle
  * @param {Geometry} geometry
  */
-export function drawSwitch(ids, name, isOff, { x, y }, { isStacked }) {
+export function drawSwitch(target, name, isOff, { x, y }, { isStacked }) {
   return svg`<g
     class="power"
     role="button"
     tabindex="-1"
-    data-power=${ids.join(' ')}
+    data-power=${[target].flat().join(' ')}
     aria-label="${isOff ? 'Restart' : 'Crash'} ${name}"
     .style=${`transform: translate(${x}px, ${y}px)`}
   >

@@ -21,7 +21,7 @@ import { hasKeys } from './scale.js';
 /** @import { Geometry } from './geometry.js' */
 /** @import { Place } from './places.js' */
 
-/** @typedef {'task' | 'numbers'} Detail what a chip shows below its role */
+/** @typedef {'task' | 'epoch' | 'numbers'} Detail what a chip shows below its role; `epoch` adds that to its keys */
 /** @typedef {{ isChosen: boolean, detail: Detail, remark: Remark | undefined }} Look */
 
 /** @type {Record<Replica['role'], string>} */
@@ -32,7 +32,14 @@ export const LETTERS = {
   learner: 'N',
   uninitialized: 'U',
   asleep: 'z',
-  tombstone: '×',
+  tombstone: '',
+};
+
+/** @type {Record<NonNullable<Replica['missed']>, string[]>} */
+const MISSED = {
+  split: ['has missed the split', 'missed the split', 'outdated'],
+  merge: ['has missed the merge', 'missed the merge', 'outdated'],
+  removal: ['removed, but not told', 'removed, not told', 'removed'],
 };
 
 /** A leader has a crown where others have a letter. */
@@ -135,7 +142,7 @@ class Chip {
     const hasRim = left !== null && (role !== 'leader' || detail === 'numbers');
     const rim = hasRim ? Math.round(left / RIM_STEP_PERMILLE) * RIM_STEP_PERMILLE : 0;
     const isAhead =
-      geometry.size.logShard === replica.shard &&
+      geometry.size.logShards.includes(replica.shard) &&
       votersOf(view, replica.shard).some(({ term }) => term < replica.term);
     const words = wordsOf(replica, view, geometry, look);
     // No command applies to a shard that was merged away.
@@ -155,12 +162,13 @@ class Chip {
       isChosen && 'chosen',
       silence && 'timing-out',
       remark?.isBad && 'harmed',
+      replica.missed && 'outdated',
       isAhead && 'ahead',
     ];
     setAttribute(this.element, 'class', classes.filter(Boolean).join(' '));
     if (this.fitted !== geometry) this.#fit(geometry.disc(row));
     this.fitted = geometry;
-    this.#write(place, words, geometry, remark?.isBad);
+    this.#write(place, words, geometry, remark?.isBad || replica.missed !== null);
     setAttribute(this.rim, 'stroke-dasharray', `${rim} 1000`);
     this.level.style.transform = `translateY(${2 - 2 * (level / 1000)}px)`;
     setAttribute(this.element, 'role', isButton ? 'button' : 'img');
@@ -184,7 +192,7 @@ class Chip {
    * @param {boolean} [isBold] whether the line about the task is bold
    */
   #write({ replica, row }, words, geometry, isBold) {
-    const { shard, roles, isNamed, tags, news, usual, name, facts } = words;
+    const { shard, roles, isNamed, tags, news, usual, keepsUsual, name, facts } = words;
     const { chipW, isStacked, font } = geometry;
     const [{ chipH }, disc] = [geometry.row(row), geometry.disc(row)];
     const [x, end] = [disc.x + disc.r + (geometry.roomy ? 7 : 3), chipW - (geometry.roomy ? 6 : 2)];
@@ -199,11 +207,11 @@ class Chip {
     const tagX = isStacked && hasLines ? x : titleX + widthOf(title, font.title, true) + 6;
     const hasTask = chipH >= (isStacked ? 43 : 30);
     // A tag that finds no room beside the role replaces the usual task, before it is abbreviated.
-    const isUsual = hasTask && !news;
+    const isUsual = hasTask && !news && !keepsUsual;
     const beside =
       isStacked && hasLines && isNamed ? names : tags.slice(0, isUsual ? 1 : undefined);
     const tag = fitting(beside, end - tagX, font.small);
-    const below = news ?? [...(tag ? [] : tags), ...usual];
+    const below = news ?? [...(tag || keepsUsual ? [] : tags), ...usual];
     const task = hasTask ? fitting(below, end - titleX, font.small, isBold) : '';
     const titleY = isStacked && hasLines ? 29 : chipH / 2 + (task ? -2 : 4);
     /** @type {[text: string, x: number, y: number][]} */
@@ -236,15 +244,22 @@ function wordsOf(replica, view, geometry, { detail, remark }) {
   const isUrgent = replica.role === 'candidate' || silenceOf(replica, view) !== '';
   const { hidden } = geometry.size;
   const said = remark && (remark.isUrgent || !isUrgent) ? remark.words : null;
+  const missed = replica.missed && !remark?.isBad ? MISSED[replica.missed] : null;
   const words = {
     shard,
     roles: rolesOf(replica, view),
     isNamed: view.shards.length > (geometry.size.hasBar ? SHARDS_UNNAMED_MAX : 1),
-    tags: tagsOf(replica, view, geometry, detail),
-    news: detail === 'numbers' ? progress(replica, view) : (said ?? tasksOf(replica, view)),
-    usual: usualTasksOf(replica),
+    tags: tagsOf(replica, geometry, detail),
+    news:
+      missed ?? (detail === 'numbers' ? progress(replica, view) : (said ?? tasksOf(replica, view))),
+    usual: usualTasksOf(replica, detail),
+    keepsUsual: detail === 'epoch',
     name: `${shard} on ${node}`,
-    facts: [roleWord(replica.role), `term ${replica.term}`, ...(said?.slice(0, 1) ?? [])],
+    facts: [
+      roleWord(replica.role),
+      `term ${replica.term}`,
+      ...((missed ?? said)?.slice(0, 1) ?? []),
+    ],
   };
   const plain = { roles: ['replica'], news: null, usual: [], facts: [] };
   return {
@@ -261,7 +276,6 @@ function wordsOf(replica, view, geometry, { detail, remark }) {
  */
 function rolesOf(replica, view) {
   const { role, node } = replica;
-  if (isRemoved(replica, view)) return ['removed'];
   if (role === 'asleep' && view.nodes[node - 1]?.status === 'up') return ['starting'];
   return role === 'uninitialized' ? [roleWord(role), 'empty'] : [roleWord(role)];
 }
@@ -269,18 +283,15 @@ function rolesOf(replica, view) {
 /**
  * The number that matters most for a replica, likewise. The first view needs none.
  * @param {Replica} replica
- * @param {View} view
  * @param {Geometry} geometry
  * @param {Detail} detail
  */
-function tagsOf({ id, shard, role, term, epoch }, view, { size }, detail) {
-  if (role === 'tombstone') return [];
+function tagsOf({ id, shard, term, epoch, missed }, { size }, detail) {
   const terms = [`term ${term}`, `t${term}`];
   // In a single group, a replica's id is just its node's id.
   if (detail === 'numbers') return hasKeys() ? [`r${id} · term ${term}`, ...terms] : terms;
-  if (size.keyed && !size.hasBar && view.replicas.some((it) => it.epoch[0] > 1))
-    return [`term ${term} · epoch ${epoch[0]}`, `epoch ${epoch[0]}`];
-  return size.logShard === shard ? terms : [];
+  if (missed && missed !== 'removal') return [`epoch ${epoch[0]}`];
+  return size.logShards.includes(shard) ? terms : [];
 }
 
 /**
@@ -303,19 +314,6 @@ function silenceOf({ role, node, electionLeftPermille, leaderHeardNs }, view) {
   const isLate = role === 'follower' && (electionLeftPermille ?? 1000) < TIMING_OUT_PERMILLE;
   const isShown = isLate && leaderHeardNs !== null && view.nodes[node - 1]?.status === 'up';
   return isShown ? `${(leaderHeardNs / 1e9).toFixed(1)} s` : '';
-}
-
-/**
- * Whether a replica still exists although its shard has removed it. A new replica is not a member at first either, but
- * it has the highest id.
- * @param {Replica} replica
- * @param {View} view
- */
-function isRemoved({ id, node, role, shard }, { replicas, shards }) {
-  const { voters = [], learners = [] } = shards.find((s) => s.id === shard) ?? {};
-  const isMember = (/** @type {number} */ at) => voters.includes(at) || learners.includes(at);
-  const isNewer = (/** @type {Replica} */ r) => r.shard === shard && r.id > id && isMember(r.node);
-  return role !== 'tombstone' && role !== 'leader' && !isMember(node) && replicas.some(isNewer);
 }
 
 /**
@@ -346,7 +344,6 @@ function tasksOf(replica, view) {
   const silence = silenceOf(replica, view);
   if (silence) return [`no heartbeat for ${silence}`, 'no heartbeat', silence];
   if (role === 'candidate') return votes(replica, view);
-  if (role === 'tombstone' || isRemoved(replica, view)) return [];
   if (role === 'uninitialized')
     return replica.awaitsSplit
       ? ['awaits the split', 'awaits split', 'no split yet']
@@ -363,10 +360,11 @@ function tasksOf(replica, view) {
   return null;
 }
 
-/** @param {Replica} replica */
-function usualTasksOf({ role, range }) {
-  if (hasKeys() && range) return keyRange(...range);
-  return [role === 'leader' ? 'serves requests' : 'stores the log'];
+/** @type {(replica: Replica, detail: Detail) => string[]} */
+function usualTasksOf({ role, range, epoch }, detail) {
+  if (!hasKeys() || !range) return [role === 'leader' ? 'serves requests' : 'stores the log'];
+  const keys = keyRange(...range);
+  return detail === 'epoch' ? [...keys.map((it) => `${it} · epoch ${epoch[0]}`), ...keys] : keys;
 }
 
 /**
@@ -376,7 +374,6 @@ function usualTasksOf({ role, range }) {
  */
 function progress(replica, view) {
   const { role, lastLog, committed, applied } = replica;
-  if (role === 'tombstone') return ['data gone'];
   if (role === 'uninitialized') return [];
   if (role === 'asleep') return [`log to ${lastLog}`, `log ${lastLog}`];
   if (role === 'candidate') return votes(replica, view);

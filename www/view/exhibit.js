@@ -118,7 +118,7 @@ function evidenceFor(stop, state, view) {
 /** @param {SplitEntry} entry */
 function drawEntry({ version, key, child, replicas }) {
   const ids = replicas.map(([node, id]) => `n${node}: r${id}`).join(', ');
-  return html`<code class="fields" translate="no">${GLYPHS.split} Split { key: <b>${key}</b>, child: <b>${child}</b>, epoch: <b>v${version}</b>, replicas: [<b>${ids}</b>] }</code>`;
+  return html`<code class="fields" translate="no">${GLYPHS.split} Split { key: <b>${key}</b>, child: <b>${child}</b>, epoch: <b>${version}</b>, replicas: [<b>${ids}</b>] }</code>`;
 }
 
 /**

@@ -1,5 +1,5 @@
-// Where each part of the scene is. From top to bottom: the keys, their flows to the nodes, the nodes, and the clients.
-// On every screen, a column is a node and a row is a shard.
+// Where each part of the scene is. From top to bottom: the load of the keys, placement with its map, the flows to the
+// nodes, the nodes, and the clients. On every screen, a column is a node and a row is a shard.
 
 import { DOT, heightsOf, QUEUE_GAP } from './heights.js';
 import { ROWS_ROOMY } from './rows.js';
@@ -10,14 +10,15 @@ import { ROWS_ROOMY } from './rows.js';
 /**
  * What there is to draw. `order` has the ids of the nodes from left to right, and `sites` the number of each one's
  * site, if there are several. `hasSleeping` means that some shards have no row. `values` is the number of keys, if cells show their
- * values. The log of `logShard` is open, with up to `entries` rows. `hasLabels` keeps room for the words of messages and
+ * values. The logs of `logShards` are open, with up to `entries` rows. `hasLabels` keeps room for the words of messages and
  * quorums. `hasClient` replaces the queues by the requests of one client. `isPaper` gives terms a hue and opens calls.
- * `hasVariables` adds the variables of the Raft paper, and keeps all rows of the log.
+ * `hasVariables` adds the variables of the Raft paper, and keeps all rows of the log. `hasBar` draws the load of the keys
+ * and their flows, and `hasPlacement` a box around the map between these. `mapsOf` has the clients that show their maps.
  * @typedef {{
  *   width: number, height: number, nodes: number, order: number[], sites: number[], rows: import('./rows.js').Row[],
- *   hasSleeping: boolean, keyed: boolean, values: number, logShard: number, entries: number, hasLabels: boolean,
+ *   hasSleeping: boolean, keyed: boolean, values: number, logShards: number[], entries: number, hasLabels: boolean,
  *   clients: number, hasClient: boolean, hasBar: boolean, hasHandle: boolean, hasGauges: boolean, hasLinks: boolean,
- *   hasWalls: boolean, isPaper: boolean, hasVariables: boolean, hidden: string[],
+ *   hasWalls: boolean, isPaper: boolean, hasVariables: boolean, hidden: string[], hasPlacement: boolean, mapsOf: number[],
  * }} Size
  */
 
@@ -29,6 +30,8 @@ const [STACKED_BELOW, ROOMY_FROM] = [92, 130];
 const DISTANCE = 0.07;
 /** From this ratio of width to height on, the one client stands beside the nodes. */
 const WIDE = 2.15;
+/** The margin between a map and the box around it. */
+const MAP_MARGIN = 3;
 const CLIENT_WIDTH = { beside: 0.28, below: 440, ofCall: 680 };
 
 export class Geometry {
@@ -77,9 +80,20 @@ export class Geometry {
     const { heatH, barH, flowH, headH, linksH, spareH, scrolledH, footH, queueH, clientLaneH } =
       heights;
     this.heatH = heatH;
-    this.bar = { x: this.left, y: heatH, w: this.width - this.left, h: barH };
+    const [inset, wide] = [size.hasPlacement ? MAP_MARGIN : 0, this.width - this.left];
+    /** The box of placement, with the height of its line of words. */
+    this.placement = { x: this.left + 0.5, y: heatH + 0.5, w: wide - 1, h: heights.planH + barH };
+    this.planH = heights.planH;
+    this.bar = {
+      x: this.left + inset,
+      y: heatH + this.planH,
+      w: wide - 2 * inset,
+      h: barH - inset,
+    };
+    /** The top and the height of the flows. */
+    this.flows = { y: heatH + this.planH + barH, h: flowH };
     this.siteH = heights.siteH;
-    this.top = heatH + barH + flowH + this.siteH;
+    this.top = this.flows.y + flowH + this.siteH;
     this.headH = headH;
     this.footH = footH;
     let y = this.top + headH + linksH;
@@ -104,8 +118,16 @@ export class Geometry {
     this.clientLaneH = clientLaneH;
     // A call needs the margin too, and must not scroll sideways.
     const [from, to] = size.hasVariables && width < 790 ? [12, width] : [this.left, this.width];
-    const w = Math.min(size.isPaper ? CLIENT_WIDTH.ofCall : CLIENT_WIDTH.below, to - from - 1);
-    /** The box of the one client; `null` if there are queues. */
+    const most = size.isPaper ? CLIENT_WIDTH.ofCall : CLIENT_WIDTH.below;
+    // In a map of the full width, a key stands where placement has it.
+    const w = Math.min(size.mapsOf.length > 0 ? to : most, to - from - 1);
+    /** Below the queues, the box of the client that shows its map. */
+    this.routesBox = {
+      ...this.placement,
+      y: this.nodesBottom + queueH + 1.5,
+      h: heights.routesH - 2,
+    };
+    /** The box of the clients that have no queues; otherwise `null`. */
     this.clientBox = !size.hasClient
       ? null
       : isClientBeside
@@ -123,7 +145,7 @@ export class Geometry {
           };
     this.height = Math.max(
       size.height,
-      this.top + this.cardH + queueH + clientLaneH + heights.clientH + 1,
+      this.top + this.cardH + queueH + clientLaneH + heights.clientH + heights.routesH + 1,
     );
   }
 
@@ -212,13 +234,14 @@ export class Geometry {
   }
 
   /**
-   * The box of an entry in the open log.
+   * The box of an entry in an open log.
    * @param {number} node
    * @param {number} position from the top
+   * @param {number} [shard]
    * @returns {Box}
    */
-  entry(node, position) {
-    const row = this.rowOf(this.size.logShard);
+  entry(node, position, shard = this.size.logShards[0] ?? 0) {
+    const row = this.rowOf(shard);
     const { chipH, keysH, logH } = this.row(row);
     const [{ x, y, w }, step, inset] = [
       this.chip(node, row),
@@ -281,14 +304,58 @@ export class Geometry {
   }
 
   /**
-   * The curve between a node and the one client.
+   * A client's part of the clients' box, or of the box below the queues.
+   * @param {number} client
+   * @returns {Box}
+   */
+  boxOfClient(client) {
+    const [{ mapsOf }, box] = [this.size, this.clientBox ?? this.routesBox];
+    const at = mapsOf.indexOf(client);
+    if (at < 0) return box;
+    const part = (/** @type {number} */ whole) => (whole + this.gap) / mapsOf.length;
+    return box.y < this.nodesBottom
+      ? { ...box, y: box.y + at * part(box.h), h: part(box.h) - this.gap }
+      : { ...box, x: box.x + at * part(box.w), w: part(box.w) - this.gap };
+  }
+
+  /**
+   * The line between placement and a node.
    * @param {number} node
+   * @param {boolean} isOrder
+   * @returns {Curve}
+   */
+  order(node, isOrder) {
+    const { x, w } = this.card(node);
+    const [{ y, h }, middle] = [this.flows, x + w / 2 + (isOrder ? -8 : 8)];
+    // The load of a shard stands at the top of its flow.
+    return line(middle, isOrder, [y, this.top], [y + (this.size.hasBar ? 17 : 0), y + h + 3]);
+  }
+
+  /**
+   * The line between a client and placement, which passes beside the nodes.
+   * @param {boolean} isRequest
+   * @returns {Curve}
+   */
+  lookup(isRequest) {
+    const { clientBox: box, nodesBottom, bar, flows } = this;
+    if (box && box.y < nodesBottom)
+      return line(box.x + box.w / 2, !isRequest, [flows.y, box.y], [flows.y, box.y + 3]);
+    const bottom = (box ?? this.routesBox).y + 10;
+    const lane = /** @type {[number, number]} */ ([nodesBottom, nodesBottom + this.clientLaneH]);
+    const { from, to } = line(this.left, !isRequest, [bar.y + bar.h / 2, bottom], lane);
+    return { from, bend: { x: -this.left / 3, y: (from.y + to.y) / 2 }, to, lane };
+  }
+
+  /**
+   * The curve between a node and a client that has a box.
+   * @param {number} node
+   * @param {number} id of the client
    * @param {boolean} isRequest
    * @returns {Curve | null}
    */
-  call(node, isRequest) {
-    const { clientBox: box, nodesBottom: top, clientLaneH } = this;
-    if (!box) return null;
+  call(node, id, isRequest) {
+    if (!this.clientBox) return null;
+    const [box, { nodesBottom: top, clientLaneH }] = [this.boxOfClient(id), this];
     const card = this.card(node);
     const own = { x: card.x + card.w / 2, y: top };
     const isBeside = box.y < top;
@@ -315,11 +382,10 @@ export class Geometry {
    */
   flow(left, right, node, place, all) {
     const [x0, x1] = [this.key(left), this.key(right)];
-    const { y, h } = this.bar;
     const card = this.card(node);
     const w = card.w / all;
     const [a, b] = [card.x + place * w, card.x + (place + 1) * w];
-    const [top, bottom] = [y + h + 2, this.top - 1];
+    const [top, bottom] = [this.flows.y + 2, this.top - 1];
     const deep = bottom - top;
     const n = (/** @type {number[]} */ ...values) => values.map((v) => v.toFixed(1)).join(' ');
     const [high, low] = [top + deep * 0.72, top + deep * 0.4];
@@ -328,6 +394,15 @@ export class Geometry {
       `C${n(b, low, x1, high, x1, top)}Z`
     );
   }
+}
+
+/**
+ * A vertical line.
+ * @type {(x: number, isDownwards: boolean, ends: [number, number], lane: Curve['lane']) => Curve}
+ */
+function line(x, isDownwards, [top, bottom], lane) {
+  const [from, to] = isDownwards ? [top, bottom] : [bottom, top];
+  return { from: { x, y: from }, bend: { x, y: (top + bottom) / 2 }, to: { x, y: to }, lane };
 }
 
 /**

@@ -14,7 +14,7 @@ const WORDS = [
   ['replica', 'one shard on one node; its id is never reused (TiKV: peer)'],
   [
     'epoch',
-    'a shard’s version and configuration version, which splits, merges and membership changes raise (TiKV: RegionEpoch)',
+    'the version of a shard’s range, which each split and merge raises; its config counts the membership changes (TiKV: RegionEpoch)',
   ],
   ['frozen shard', 'serves nothing until its left neighbour absorbs it, or the merge is cancelled'],
   ['descriptor', 'id, range, epoch and replicas of a shard'],
@@ -35,7 +35,11 @@ const WORDS = [
     'old and new voters decide together until a membership change is complete',
   ],
   ['placement', 'the scheduler: allocates ids and moves replicas to the wanted layout (TiKV: PD)'],
-  ['router', "a client's cache: range → shard @ version → leader"],
+  [
+    'map',
+    'what placement or a client knows of the shards; it can be outdated (TiKV: region cache)',
+  ],
+  ['route', 'one range in a client’s map, with its shard, epoch and leader'],
   ['link', 'one direction between two nodes: a cut one loses messages, a held one keeps them'],
   ['seed', 'the number from which all random choices follow: latencies, timeouts, client requests'],
   ['rerun', 'the same scenario again, with another seed'],

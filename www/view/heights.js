@@ -18,6 +18,8 @@ import { COLUMNS, ROWS_ROOMY } from './rows.js';
 export const DOT = { size: 17, step: 18 };
 /** The gap above the queues. */
 export const QUEUE_GAP = 8;
+/** A client's map, with its margins. */
+export const MAP_HEIGHT = 22;
 /** Clients are hidden if their dots would need more lines than this: nobody counts that many. */
 const DOT_LINES_MAX = 6;
 /** @type {RowHeights} */
@@ -78,7 +80,7 @@ export function heightsOf(size, columns) {
  * @param {Plan} plan
  */
 function partsOf(size, { colW, isStacked, isClientBeside }, plan) {
-  const { height, hasBar, hasWalls, clients, values } = size;
+  const { height, hasBar, hasPlacement, hasWalls, clients, values } = size;
   const many = size.rows.length > ROWS_ROOMY;
   /** The parts above the nodes depend on the height alone, so that the nodes stay where they are. */
   const steady = (
@@ -92,8 +94,9 @@ function partsOf(size, { colW, isStacked, isClientBeside }, plan) {
   const dotLines = Math.ceil(clients / dotsIn(colW));
   const dots = dotLines > DOT_LINES_MAX ? 0 : dotLines * DOT.step;
   const row = (/** @type {Size['rows'][number]} */ { shard, lines, isFolded }) => {
-    const isOpen = shard === size.logShard;
-    const hasWords = isOpen || (size.hasLabels && !isFolded);
+    const isOpen = size.logShards.includes(shard);
+    const hasWords =
+      isOpen || (size.hasClient && size.mapsOf.length > 0) || (size.hasLabels && !isFolded);
     const square = Math.max(5, (colW - 28) / COLUMNS);
     const block = times([isStacked ? 2.4 : 3.2, 5, square], lines * (isFolded ? 0.6 : 1));
     /** @type {Range[]} */
@@ -108,7 +111,7 @@ function partsOf(size, { colW, isStacked, isClientBeside }, plan) {
         ? NO_HEIGHT
         : plus(values > 0 ? [17, 36, 44] : plan.hasBlocks ? block : [3, 5, 8], 4),
       isOpen ? plus(times([plan.entries > 5 ? 16 : 18, 23, 29], plan.entries), 2) : NO_HEIGHT,
-      isOpen && size.hasLabels ? [20, 22, 26] : NO_HEIGHT,
+      shard === size.logShards[0] && size.hasLabels ? [20, 22, 26] : NO_HEIGHT,
       times([13, 15, 17], plan.variables),
     ];
     return ranges;
@@ -116,22 +119,25 @@ function partsOf(size, { colW, isStacked, isClientBeside }, plan) {
   /** @satisfies {Record<string, Range>} */
   const fixed = {
     heatH: hasBar ? steady(0, 0, 54) : NO_HEIGHT,
-    barH: hasBar ? steady(24, 24, 34) : NO_HEIGHT,
+    planH: hasPlacement ? steady(22, 22, 28) : NO_HEIGHT,
+    barH: hasBar || hasPlacement ? steady(21, 21, 32) : NO_HEIGHT,
     flowH: hasBar
-      ? steady(size.hasHandle ? 30 : hasWalls ? 20 : 6, 24, 68)
-      : [hasWalls ? 20 : 1, 20, 20],
+      ? steady(size.hasHandle ? 28 : hasWalls ? 20 : 17, 20, 64)
+      : [hasWalls ? 20 : hasPlacement ? 6 : 1, 20, 20],
     siteH: size.sites.length > 0 ? steady(26, 26, 32) : NO_HEIGHT,
     headH: steady(26, 26, 36),
     linksH: size.hasLinks ? [17, 17, 17] : NO_HEIGHT,
     // What is visible of rows that scroll.
     scrolledH: many ? [90, 176, 42 * size.rows.length] : NO_HEIGHT,
     // Room for the shard that a split will add.
-    spareH: hasBar && size.rows.length === 1 && !size.logShard ? [0, 0, 110] : NO_HEIGHT,
+    spareH:
+      hasBar && size.rows.length === 1 && size.logShards.length === 0 ? [0, 0, 110] : NO_HEIGHT,
     footH: many ? [4, 4, 4] : size.hasGauges ? [14, 22, 26] : [14, 16, 18],
     queueH:
       clients === 0
         ? NO_HEIGHT
         : plus(plan.hasDots ? [dots, dots, dots] : times([23, 23, 29], clients), QUEUE_GAP),
+    routesH: size.mapsOf.length > 0 && !size.hasClient ? plus([20, 22, 26], MAP_HEIGHT) : NO_HEIGHT,
     clientLaneH: size.hasClient ? [21, 30, 48] : NO_HEIGHT,
     clientH:
       size.hasClient && !isClientBeside
@@ -140,7 +146,7 @@ function partsOf(size, { colW, isStacked, isClientBeside }, plan) {
               [15, 17, 20],
               (size.hasVariables ? (size.width < 500 ? 4 : 3) : plan.requests) + 1,
             ),
-            6,
+            size.mapsOf.length > 0 ? 6 + MAP_HEIGHT : 6,
           )
         : NO_HEIGHT,
   };

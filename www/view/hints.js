@@ -12,6 +12,8 @@ const [GAP, EDGE] = [8, 8];
 const MEANINGS = [
   ['.site.down .power', 'This site is off. Click to restart all of its nodes.'],
   ['.site .power', 'Click to crash all nodes of this site. The clients near it keep running.'],
+  ['.placement.down .power', 'Placement is down. Click to restart it from its disk.'],
+  ['.placement .power', 'Placement is up. Click to crash it.'],
   ['.down .power', 'This node is down. Click to restart it from its disk.'],
   ['.power', 'This node is up. Click to crash it.'],
   ['.link', 'The link in this direction has a fault. Select it for details.'],
@@ -24,6 +26,18 @@ const MEANINGS = [
   [
     '.chip.timing-out',
     'No heartbeat arrives. Soon after the ring is empty, this follower asks for votes.',
+  ],
+  [
+    '.placement',
+    'Placement is the scheduler. It orders splits and moves, and tells clients where a key is.',
+  ],
+  [
+    '.client-box .map',
+    'What this client believes about a shard. Hatched keys are somewhere else by now.',
+  ],
+  [
+    '.chip.outdated',
+    'This replica has missed a change of its shard. Hatched keys are no longer its own.',
   ],
   ['.head', 'A node. Select it to inject a fault.'],
   [
@@ -38,7 +52,10 @@ const MEANINGS = [
   ['.chip.candidate', 'A candidate asks the other replicas to elect it.'],
   ['.chip.uninitialized', 'A new replica that has no data yet.'],
   ['.chip.asleep', 'This replica is on the disk of a node that is down.'],
-  ['.chip.tombstone', 'This replica was deleted.'],
+  [
+    '.tombstone',
+    'This replica was deleted. Its tombstone refuses late messages, which would create it again.',
+  ],
   ['.load', 'How much of the last second this node has worked. At 100%, clients have to queue.'],
   ['.client.coming', 'Dashed: this client’s request has not reached the node yet.'],
   ['.client.served', 'Filled: the node is serving this client’s request.'],
@@ -49,10 +66,10 @@ const MEANINGS = [
   ['.heat', 'Requests for each key in the last second.'],
   [
     '.range',
-    'A shard: a range of keys with one leader. The number is its throughput in the last second.',
+    'A shard, as placement knows it. Hatched keys are somewhere else by now. The number is the throughput in the last second.',
   ],
-  ['.dot.reply', 'A reply from one node to another.'],
-  ['.dot, .arc', 'A message from one node to another.'],
+  ['.dot.reply', 'A reply.'],
+  ['.dot, .arc', 'A message.'],
   [
     '.leaderless',
     'Grey: these keys were frozen or had no working leader, but no write outage was measured then.',

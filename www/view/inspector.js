@@ -1,7 +1,17 @@
 // The inspector: facts about the selected thing, and why it is stuck if it is.
 
 import { byId } from '../dom.js';
-import { bytes, clock, count, nodeName, offset, range, roleWord, span } from '../format.js';
+import {
+  bytes,
+  clock,
+  count,
+  endName,
+  nodeName,
+  offset,
+  range,
+  roleWord,
+  span,
+} from '../format.js';
 import { selectionFor, shardName, shardOf } from '../model/selection.js';
 import { guard, html, render } from '../vendor/lit-html.js';
 import { faultsOf, linkFaults } from './cards.js';
@@ -35,7 +45,7 @@ const VOTE_WORDS = {
 const ofKeys = (fact) => (hasKeys() ? [fact] : []);
 
 /** Describes each kind of selection; `undefined` if it no longer exists. */
-/** @type {Record<Selection['kind'], (view: View, selection: Selection, state: Pick<State, 'interruptions' | 'sceneDetails'>) => Description | undefined>} */
+/** @type {Record<Selection['kind'], (view: View, selection: Selection, state: Pick<State, 'interruptions' | 'sceneDetails' | 'commentary'>) => Description | undefined>} */
 const DESCRIPTIONS = {
   none: () => ({ title: '', facts: [] }),
   node(view, { id }) {
@@ -74,7 +84,7 @@ const DESCRIPTIONS = {
     /** @type {Fact[]} */
     const facts = [
       ['role', `${roleWord(r.role)} in term ${r.term}`],
-      ...ofKeys(['range', `${range(r.range)} @ ${r.epoch.join('.')} · ${count(r.keys)} keys`]),
+      ...ofKeys(['range', `${range(r.range)} · epoch ${r.epoch[0]} · ${count(r.keys)} keys`]),
       ['log', `applied ${r.applied} · committed ${r.committed} · last ${r.lastLog}`],
       ['snapshot', r.snapshot > 0 ? `up to entry ${r.snapshot}` : 'none'],
       ['leader', r.role === 'leader' ? 'itself' : leader],
@@ -106,7 +116,7 @@ const DESCRIPTIONS = {
       title: shard.name,
       facts: [
         ['range', range([shard.first, shard.last])],
-        ['epoch', `${shard.version}.${shard.confVer} (version . membership changes)`],
+        ['epoch', `${shard.version} (config ${shard.confVer})`],
         ['leader', shard.leader === null ? 'none' : nodeName(shard.leader)],
         ['load', `${count(shard.opsPerSecond)} requests/s${shard.hot ? ', hot' : ''}`],
         ['latency', shard.latencyNs > 0 ? latencyOf(shard) : 'no operation in the last second'],
@@ -118,6 +128,7 @@ const DESCRIPTIONS = {
     title: 'Placement',
     facts: [
       ['state', placementDown ? 'down: no shard is split or moved until it is back' : 'up'],
+      ...describePlan(sceneDetails?.plan),
       ['task', (!placementDown && placementNote) || 'none'],
       ['proposes', proposals.join('\n') || 'nothing'],
       ...(sceneDetails?.commands ?? []).map((text) => /** @type {Fact} */ (['command', text])),
@@ -144,7 +155,7 @@ const DESCRIPTIONS = {
     const { lastRouteUpdate, sinceRouteUpdateNs, attempts, pending, latencyNs, home } = client;
     const routes = client.routes.map((r) => {
       const leader = r.leader === null ? '?' : nodeName(r.leader);
-      return `${range([r.first, r.last])} ${shardName(view, r.shard)} @ ${r.version} → ${leader}${r.stale ? ' (stale)' : ''}`;
+      return `${range([r.first, r.last])} ${shardName(view, r.shard)}, epoch ${r.version} → ${leader}${r.stale ? ' (outdated)' : ''}`;
     });
     const updated =
       sinceRouteUpdateNs === null ? 'never' : `${lastRouteUpdate}, ${span(sinceRouteUpdateNs)} ago`;
@@ -166,17 +177,19 @@ const DESCRIPTIONS = {
       ],
     };
   },
-  message(view, { id }) {
+  message(view, { id }, { commentary }) {
     const m = view.messages.find((message) => message.id === id);
     if (!m) return { title: 'The message is no longer in flight', facts: [] };
-    const ends = [m.from, m.to].map((end) =>
-      end[0] === 'n' ? nodeName(Number(end.slice(1))) : end,
-    );
+    const ends = [m.from, m.to].map(endName);
+    const { checks = [] } =
+      commentary?.attempts.find(({ messages }) => messages.includes(id)) ?? {};
+    const compared = checks.map(([passes, text]) => `${passes ? '✓' : '✕'} ${text}`).join('\n');
     return {
       title: `${m.reply ? 'Reply to' : 'Message'} ${m.kind.replace('_', '-')} · ${ends.join(' → ')}`,
       facts: [
         ['content', m.reply ? `${m.ok ? 'yes' : 'no'}: ${m.summary}` : m.summary],
         ['shard', m.shard === null ? 'none' : shardName(view, m.shard)],
+        ...(compared ? [/** @type {Fact} */ (['compared', compared])] : []),
         ['sent', clock(m.sentNs)],
         [
           'arrives',
@@ -187,6 +200,21 @@ const DESCRIPTIONS = {
     };
   },
 };
+
+/**
+ * @param {import('../types.d.ts').Plan | null} [plan]
+ * @returns {Fact[]}
+ */
+function describePlan(plan) {
+  if (!plan) return [];
+  const steps = plan.steps.map(
+    (step, i) => `${i < plan.done ? '✓' : i === plan.done ? '▸' : '·'} ${step}`,
+  );
+  return [
+    ['change', plan.reason ? `${plan.title}: ${plan.reason}` : plan.title],
+    ['steps', steps.join('\n')],
+  ];
+}
 
 export class Inspector {
   /** @param {Store} store */
@@ -245,7 +273,7 @@ function describeGone(view, { kind, id: shard, node: id }) {
 }
 
 /**
- * The links from a node, and the messages of a client or of placement: the scene does not draw those.
+ * The links from a node, the messages of a client or of placement, and the other clients: the scene has no room for all.
  * @param {View} view
  * @param {Selection} selection
  * @returns {Choice[]}
@@ -266,10 +294,20 @@ function choicesFrom(view, { kind, id, node: from }) {
   if (kind !== 'client' && kind !== 'placement') return [];
   const name = kind === 'client' ? `c${id}` : 'placement';
   const own = view.messages.filter((m) => m.from === name || m.to === name);
-  return own.slice(0, MESSAGES_MAX).map((m) => {
+  const messages = own.slice(0, MESSAGES_MAX).map((m) => {
     const text = `${m.kind.replace('_', '-')} ${m.from} → ${m.to}`;
     return { pick: `message:${m.id}`, text, label: text, isSelected: false };
   });
+  const clients = (kind === 'client' && view.clients.length > 1 ? view.clients : []).map((it) => {
+    const text = `c${it.id}`;
+    return {
+      pick: `client:${it.id}`,
+      text,
+      label: `${text}: show this client`,
+      isSelected: it.id === id,
+    };
+  });
+  return [...clients, ...messages];
 }
 
 /**

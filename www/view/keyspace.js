@@ -1,10 +1,10 @@
-// The key space: one bar with the shards to scale, the load of the keys above it, and below it a flow from each shard to its leader. A shard
-// without a leader has no flow. Part of the scene.
+// The keys as they are, around placement's map of them: their load above it, and below it a flow from each shard to its
+// leader, with its throughput. A shard without a leader has no flow. Part of the scene.
 
 import { createSvg, Keyed, setAttribute, setBox, setName, setPosition, setText } from '../dom.js';
 import { count, hue, keyRange } from '../format.js';
-import { shardLetter } from '../model/selection.js';
-import { fitting, widthOf } from './measure.js';
+import { handleKeyOf } from '../model/cut.js';
+import { fitting } from './measure.js';
 import { partOf } from './scale.js';
 
 /** @import { Interruption, Shard, State, View } from '../types.d.ts' */
@@ -14,8 +14,10 @@ import { partOf } from './scale.js';
 const HEAT_MIN = 5;
 /** The height of the title above the heat map. */
 const TITLE = 16;
-/** The minimum width at which a range shows more than its name. */
-const DETAILS_WIDTH = 70;
+/** The room that the handle of the cut needs on one side, and with its note on the other. */
+const [HANDLE_WIDTH, NOTE_WIDTH] = [18, 150];
+/** With lower flows, the labels of a wall take the place of the throughput. */
+const BESIDE_WALLS_FROM = 36;
 
 export class KeySpace {
   /**
@@ -26,8 +28,19 @@ export class KeySpace {
     this.root = root;
     this.flowRoot = flowRoot;
     this.title = createSvg('text', { class: 'soft' });
-    const [asleep, ranges] = [createSvg('g'), createSvg('g')];
-    root.append(this.title, asleep, ranges);
+    const [asleep, heats, ranges] = [createSvg('g'), createSvg('g'), createSvg('g')];
+    root.append(this.title, asleep, heats, ranges);
+    this.heats = new Keyed(
+      heats,
+      (/** @type {Shard} */ shard) => shard.id,
+      ({ id }) => ({
+        element: createSvg('path', {
+          class: 'heat',
+          fill: `url(#heat-${hue(id)})`,
+          'data-pick': `shard:${id}`,
+        }),
+      }),
+    );
     this.ranges = new Keyed(
       ranges,
       (/** @type {Shard} */ shard) => shard.id,
@@ -50,7 +63,8 @@ export class KeySpace {
    * @param {Geometry} geometry
    * @param {State} state
    */
-  update(view, geometry, { selection, isDetailed, interruptions }) {
+  update(view, geometry, state) {
+    const { selection, interruptions } = state;
     if (!geometry.size.hasBar) return;
     const { heat } = view.keySpace;
     const part = (/** @type {number} */ key) => partOf(view, key);
@@ -59,17 +73,19 @@ export class KeySpace {
     const hasTitle = geometry.heatH > 3 * TITLE;
     setText(this.title, hasTitle ? 'requests in the last second, by key' : '');
     setPosition(this.title, geometry.left, TITLE - 4);
+    this.heats.update(view.shards, ({ element }, shard) =>
+      setAttribute(element, 'd', barsOf(view, shard, geometry, high / most)),
+    );
+    const cut = handleKeyOf(state);
     this.ranges.update(view.shards, (drawn, shard) => {
       const from = geometry.key(part(shard.first));
       const box = { ...geometry.bar, x: from, w: geometry.key(part(shard.last + 1)) - from };
-      const isPaused = isOnlyPaused(shard, interruptions, view.timeNs);
-      drawn.draw(shard, box, geometry.heatH, {
-        alone: view.shards.length === 1,
-        isDetailed,
-        isPaused,
+      drawn.draw(shard, box, geometry, {
+        cutX:
+          cut !== null && shard.first <= cut && cut <= shard.last ? geometry.key(part(cut)) : null,
+        isPaused: isOnlyPaused(shard, interruptions, view.timeNs),
         isStarting: shard.lastLeader === null && view.incidents.length === 0,
       });
-      drawn.drawHeat(barsOf(view, shard, geometry, high / most));
       const chosen = selection.kind === 'shard' && selection.id === shard.id;
       setAttribute(drawn.element, 'aria-pressed', String(chosen));
     });
@@ -129,7 +145,7 @@ function barsOf(view, shard, geometry, scale) {
   const { first, last, heat } = view.keySpace;
   const keys = (last - first + 1) / heat.length;
   const x = (/** @type {number} */ key) => geometry.key(partOf(view, key));
-  const bottom = geometry.bar.y;
+  const bottom = geometry.heatH;
   const end = Math.min(heat.length, Math.ceil((shard.last - first + 1) / keys));
   const bar = (
     /** @type {number} */ part,
@@ -188,15 +204,13 @@ class Flow {
   }
 }
 
+/** The keys of a shard, which the reader can select, and how they are served. */
 class Range {
   /** @param {Shard} shard */
   constructor(shard) {
-    this.heat = createSvg('path', { class: 'heat', fill: `url(#heat-${hue(shard.id)})` });
     this.tap = createSvg('rect', { class: 'tap' });
     this.bar = createSvg('rect', { class: 'bar', rx: 4 });
-    this.name = createSvg('text', { class: 'name' }, shard.name);
-    this.keys = createSvg('text', { class: 'soft' });
-    this.rate = createSvg('text', { class: 'soft', 'text-anchor': 'end' });
+    this.rate = createSvg('text', { class: 'soft' });
     this.shut = createSvg('path', { class: 'shut' });
     this.seen = '';
     this.element = createSvg('g', {
@@ -205,82 +219,50 @@ class Range {
       tabindex: -1,
       'data-pick': `shard:${shard.id}`,
     });
-    this.element.append(this.tap, this.heat, this.bar, this.shut);
-    // The spaces separate the words for assistive technology.
-    this.element.append(this.name, ' ', this.keys, ' ', this.rate);
+    this.element.append(this.tap, this.bar, this.shut, this.rate);
   }
 
   /**
    * @param {Shard} shard
    * @param {import('./geometry.js').Box} box
-   * @param {number} high of the heat above it
-   * @param {{ alone: boolean, isDetailed: boolean, isPaused: boolean, isStarting: boolean }} how
+   * @param {Geometry} geometry
+   * @param {{ cutX: number | null, isPaused: boolean, isStarting: boolean }} how
    */
-  draw(shard, box, high, { alone, isDetailed, isPaused, isStarting }) {
+  draw(shard, { x, y, w, h }, { flows, size, left, width }, { cutX, isPaused, isStarting }) {
     const { name, first, last, availability } = shard;
-    const { x, y, w, h } = box;
-    // Only wide ranges show their load, which changes all the time.
-    const details = w > DETAILS_WIDTH ? [shard.opsPerSecond, shard.version, shard.confVer] : [];
-    const facts = [first, last, availability, shard.handover, shard.starvedBy, details];
-    const seen = [x, y, w, h, high, alone, isDetailed, isPaused, isStarting, facts].join();
+    const isShut = availability === 'unavailable' && !isPaused && !isStarting;
+    // The note of the cut stands towards the middle of the scene.
+    const isNoteRight = (cutX ?? 0) < (left + width) / 2 + 9;
+    const before = cutX === null ? 0 : cutX - x - (isNoteRight ? HANDLE_WIDTH : NOTE_WIDTH);
+    const after = cutX === null ? w : x + w - cutX - (isNoteRight ? NOTE_WIDTH : HANDLE_WIDTH);
+    const isRight = after >= Math.min(before, NOTE_WIDTH);
+    const room = size.hasWalls && flows.h < BESIDE_WALLS_FROM ? 0 : (isRight ? after : before) - 12;
+    const words = fitting(serviceOf(shard, isShut, isPaused), room, 12, isShut);
+    const seen = [x, y, w, h, first, last, isShut, isRight, words].join();
     if (seen === this.seen) return;
     this.seen = seen;
-    setBox(this.tap, { x, y: y - high, w, h: h + high });
+    setBox(this.tap, { x, y, w, h: flows.y - y + 16 });
     setBox(this.bar, { x: x + 0.5, y: y + 0.5, w: Math.max(1, w - 1.5), h: h - 1 });
-    const [keys, shortKeys] = keyRange(first, last);
-    const middle = y + h / 2 + 4.5;
-    // The most important text gets its room first.
-    let room = w - 20;
-    const write = (/** @type {SVGElement} */ text, /** @type {string[]} */ ...choices) => {
-      const said = fitting(choices, room, 12, text.classList.contains('bad'));
-      setText(text, said);
-      room -= said ? widthOf(said, 12, true) + 8 : 0;
-    };
-    // A narrow range has room only for its letter.
-    const hasName = widthOf(name, 13, true) <= room;
-    const title = hasName ? name : fitting([shardLetter(shard.id)], w - 4, 13, true);
-    const titleW = widthOf(title, 13, true);
-    room = hasName ? room - titleW - 8 : 0;
-    setText(this.name, title);
-    setPosition(this.name, hasName ? x + 10 : x + (w - titleW) / 2, middle);
-    const shut = availability === 'unavailable' && !isPaused && !isStarting;
-    const rate = count(shard.opsPerSecond);
-    const epoch = `epoch ${shard.version}.${shard.confVer} · ${rate} requests/s`;
-    const left = x + 18 + titleW;
-    setPosition(this.rate, x + w - 10, middle);
-    this.rate.classList.toggle('bad', shut);
-    const ranges = [
-      `${keys}. A shard is a range of keys; this one holds them all.`,
-      `${keys}. A shard is a range of keys.`,
-    ];
-    const waits = shard.starvedBy ? `all clients wait for ${shard.starvedBy}` : '';
-    // The keys matter more than the load.
-    const reserved = widthOf(shortKeys, 12) + 8;
-    room -= reserved;
-    if (shard.handover === 'frozen') write(this.rate, 'frozen for a merge', 'frozen', '✕');
-    else if (shut) write(this.rate, 'unavailable for writes', 'unavailable', '✕');
-    else if (isStarting && availability === 'unavailable')
-      write(this.rate, 'electing its first leader', 'starting');
-    else if (isPaused) write(this.rate, 'writes wait briefly', 'paused', '‖');
-    else if (waits) write(this.rate, waits, 'no requests');
-    else
-      write(
-        this.rate,
-        ...(isDetailed ? [epoch] : []),
-        `${rate} ${rate === '1' ? 'request' : 'requests'}/s`,
-        `${rate}/s`,
-      );
-    room += reserved;
-    // The middle of the only shard is kept free for the note about the split.
-    if (alone) room = Math.min(room, w / 2 - left + x - 8);
-    write(this.keys, ...(alone && !isDetailed ? ranges : []), keys, shortKeys);
-    setPosition(this.keys, left, middle);
-    setAttribute(this.shut, 'd', shut ? `M${x + 2} ${y + h + 4}H${x + w - 3}` : null);
-    setName(this.element, '', name, keys, ...(shut ? ['unavailable for writes'] : []));
+    setText(this.rate, words);
+    setPosition(this.rate, isRight ? x + w - 6 : x + 6, flows.y + 15);
+    setAttribute(this.rate, 'text-anchor', isRight ? 'end' : 'start');
+    this.rate.classList.toggle('bad', isShut);
+    setAttribute(this.shut, 'd', isShut ? `M${x + 2} ${flows.y + 2.5}H${x + w - 3}` : null);
+    const keys = `${name} ${keyRange(first, last)[0]}`;
+    setName(this.element, keys, ...(isShut ? ['unavailable for writes'] : []));
   }
+}
 
-  /** @param {string} d */
-  drawHeat(d) {
-    setAttribute(this.heat, 'd', d);
-  }
+/**
+ * How a shard serves its clients, from the longest wording to the shortest.
+ * @type {(shard: Shard, isShut: boolean, isPaused: boolean) => string[]}
+ */
+function serviceOf({ handover, availability, starvedBy, opsPerSecond }, isShut, isPaused) {
+  if (handover === 'frozen') return ['frozen for a merge', 'frozen', '✕'];
+  if (isShut) return ['unavailable for writes', 'unavailable', '✕'];
+  if (isPaused) return ['writes wait briefly', 'paused', '‖'];
+  if (availability === 'unavailable') return ['electing its first leader', 'starting'];
+  if (starvedBy) return [`all clients wait for ${starvedBy}`, 'no requests'];
+  const rate = count(opsPerSecond);
+  return [`${rate} ${rate === '1' ? 'request' : 'requests'}/s`, `${rate}/s`];
 }

@@ -6,7 +6,7 @@ import { nodeAtEnd } from '../model/selection.js';
 import { nothing, repeat, svg } from '../vendor/lit-html.js';
 import { along, pathOf } from './geometry.js';
 import { widthOf } from './measure.js';
-import { curveOf, isWaiting, progressOf } from './messages.js';
+import { curveOf, isReport, isWaiting, progressOf } from './messages.js';
 
 /** @import { Focus, LostMessage, State, View } from '../types.d.ts' */
 /** @import { Box, Curve, Geometry } from './geometry.js' */
@@ -41,8 +41,9 @@ export function drawLabels(focus, state, view, geometry, root, open) {
       <rect width=${w} height=${h} rx="6"></rect><text class="small" x=${w / 2} y="12.5">${text}</text>
     </g>`;
   };
+  const orders = state.sceneDetails?.orders ?? [];
   const isSlow = !state.playing || state.speed <= 0.12;
-  const flights = (isSlow ? (focus?.labels ?? []) : []).map(([id, text]) => {
+  const flights = (isSlow ? [...(focus?.labels ?? []), ...orders] : []).map(([id, text]) => {
     const message =
       text && (open?.includes(id) ?? true) ? view.messages.find((it) => it.id === id) : undefined;
     const curve = message && curveOf(message, view, geometry);
@@ -53,7 +54,7 @@ export function drawLabels(focus, state, view, geometry, root, open) {
     return drawLabel(words, curve, progressOf(message, state), false);
   });
   const losses = (geometry.showsAllRows ? (state.sceneDetails?.lost ?? []) : []).flatMap((lost) => {
-    const curve = curveOf(lost, view, geometry);
+    const curve = isReport(lost, view, state) ? null : curveOf(lost, view, geometry);
     return curve ? [{ lost, curve, part: endOf(lost, curve, state, view, geometry) }] : [];
   });
   const crosses = repeat(

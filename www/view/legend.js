@@ -5,6 +5,7 @@ import { html, render, svg } from '../vendor/lit-html.js';
 import { CROWN, LETTERS as ROLE_LETTERS, VOTE_DOTS } from './chips.js';
 import { GLYPHS } from './entries.js';
 import { LETTERS as KIND_LETTERS } from './messages.js';
+import { STONE } from './tombstones.js';
 
 /** @type {[keyof typeof ROLE_LETTERS, string][]} */
 const ROLES = [
@@ -14,7 +15,7 @@ const ROLES = [
   ['learner', 'learner: fills as it catches up, has no vote'],
   ['uninitialized', 'created by a message, waits for its data'],
   ['asleep', 'on the disk of a node that is down'],
-  ['tombstone', 'destroyed: its id is never used again'],
+  ['tombstone', 'tombstone: the replica was destroyed, and its id is never used again'],
 ];
 
 /** @type {[block: string, cell: string, words: string][]} */
@@ -23,6 +24,8 @@ const CELLS = [
   ['cells', 'shade-0', 'has no value'],
   ['', 'written', 'this replica has just applied a write to it'],
   ['cells unknown', 'shade-0', 'all alike: only the range is shown, as for a sleeping replica'],
+  ['', 'outdated', 'hatched, also in a map: believed, but no longer true'],
+  ['', 'stray', 'red: the key has two owners, or none'],
   ['', 'outline', 'not here yet, or deleted'],
 ];
 
@@ -104,9 +107,11 @@ export function fillLegend() {
 /** @param {keyof typeof ROLE_LETTERS} role */
 function drawRole(role) {
   const shape =
-    role === 'candidate'
-      ? svg`<path d="M0-12 10.4-6V6L0 12-10.4 6V-6z"></path>`
-      : svg`<circle r="11"></circle>`;
+    role === 'tombstone'
+      ? svg`<path d=${STONE} transform="scale(10)"></path>`
+      : role === 'candidate'
+        ? svg`<path d="M0-12 10.4-6V6L0 12-10.4 6V-6z"></path>`
+        : svg`<circle r="11"></circle>`;
   const sign =
     role === 'leader'
       ? svg`<path class="crown" d=${CROWN} transform="scale(0.6)"></path>`

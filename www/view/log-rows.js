@@ -1,4 +1,4 @@
-// The open log: an entry stands inside its replica, and an index is a row across the nodes. So a quorum is a band, and a
+// The open logs: an entry stands inside its replica, and an index is a row across the nodes. So a quorum is a band, and a
 // conflict is two terms in one row. Part of the scene.
 
 import { renderSvg } from '../dom.js';
@@ -49,49 +49,55 @@ export class OpenLog {
   constructor(root, bandRoot) {
     this.root = root;
     this.bandRoot = bandRoot;
-    /** The index of each row. @type {number[]} */
+    /** The index of each row of the first log. @type {number[]} */
     this.indexes = [];
   }
 
   /**
-   * @param {LogRows | null} log
-   * @param {Focus['quorums']} quorums
+   * @param {LogRows[]} logs
+   * @param {Focus['quorums']} quorums of the first log
    * @param {View} view
    * @param {Geometry} geometry
    */
-  update(log, quorums, view, geometry) {
-    if (!log) {
-      for (const root of [this.root, this.bandRoot]) renderSvg(nothing, root);
-      return;
-    }
-    const indexes = log.indexes.slice(0, geometry.entries).sort((a, b) => a - b);
-    this.indexes = indexes;
-    const entries = log.entries.filter(({ index }) => indexes.includes(index));
-    // The mark of nextIndex reaches into the margin.
-    const right = geometry.left - (geometry.size.hasVariables ? 6 : 2);
-    const drawIndex = (/** @type {number} */ index, /** @type {number} */ position) => {
-      const { y, h } = geometry.entry(0, position);
-      const text = index < 1e4 ? `${index}` : `…${index % 100}`;
-      const size = sizeToFit(text, geometry.left - 2, geometry.font.small);
-      const isAfterGap = index - (indexes[position - 1] ?? index) > 1;
-      return svg`<path class="gap" d=${isAfterGap ? `M3 ${y - 2}H${geometry.left}` : ''}></path><text class="small index ${index === log.subject ? 'subject' : ''}" x=${right} y=${y + h / 2 + 4} .style=${`font-size: ${size}px`}>${text}</text>`;
-    };
-    const draw = (/** @type {RowEntry} */ entry) =>
-      drawEntry(entry, indexes.indexOf(entry.index), entry.index === log.subject, view, geometry);
+  update(logs, quorums, view, geometry) {
+    const [log] = logs;
     renderSvg(
-      svg`<g class=${hue(log.shard)}>
-        <text class="small index subject" x=${geometry.left - 2} y=${geometry.entry(0, 0).y - 3}>${indexes.length > 0 ? 'log' : ''}</text>
-        ${indexes.map(drawIndex)}${repeat(entries, ({ replica, index }) => `${replica} ${index}`, draw)}
-      </g>`,
+      logs.map((it) => drawLog(it, view, geometry)),
       this.root,
     );
+    if (!log) return renderSvg(nothing, this.bandRoot);
+    this.indexes = indexesOf(log, geometry);
     const row = geometry.rowOf(log.shard);
     const boxOf = (/** @type {number} */ node) =>
       log.subject === null
         ? { ...geometry.chip(node - 1, row), h: geometry.row(row).chipH }
-        : geometry.entry(node - 1, indexes.indexOf(log.subject));
-    renderSvg(drawQuorums(quorums, boxOf, row, geometry), this.bandRoot);
+        : geometry.entry(node - 1, this.indexes.indexOf(log.subject));
+    return renderSvg(drawQuorums(quorums, boxOf, row, geometry), this.bandRoot);
   }
+}
+
+/** @type {(log: LogRows, geometry: Geometry) => number[]} */
+const indexesOf = (log, geometry) => log.indexes.slice(0, geometry.entries).sort((a, b) => a - b);
+
+/** @type {(log: LogRows, view: View, geometry: Geometry) => unknown} */
+function drawLog(log, view, geometry) {
+  const indexes = indexesOf(log, geometry);
+  const entries = log.entries.filter(({ index }) => indexes.includes(index));
+  // The mark of nextIndex reaches into the margin.
+  const right = geometry.left - (geometry.size.hasVariables ? 6 : 2);
+  const drawIndex = (/** @type {number} */ index, /** @type {number} */ position) => {
+    const { y, h } = geometry.entry(0, position, log.shard);
+    const text = index < 1e4 ? `${index}` : `…${index % 100}`;
+    const size = sizeToFit(text, geometry.left - 2, geometry.font.small);
+    const isAfterGap = index - (indexes[position - 1] ?? index) > 1;
+    return svg`<path class="gap" d=${isAfterGap ? `M3 ${y - 2}H${geometry.left}` : ''}></path><text class="small index ${index === log.subject ? 'subject' : ''}" x=${right} y=${y + h / 2 + 4} .style=${`font-size: ${size}px`}>${text}</text>`;
+  };
+  const draw = (/** @type {RowEntry} */ entry) =>
+    drawEntry(entry, indexes.indexOf(entry.index), entry.index === log.subject, view, geometry);
+  return svg`<g class=${hue(log.shard)}>
+    <text class="small index subject" x=${geometry.left - 2} y=${geometry.entry(0, 0, log.shard).y - 3}>${indexes.length > 0 ? 'log' : ''}</text>
+    ${indexes.map(drawIndex)}${repeat(entries, ({ replica, index }) => `${replica} ${index}`, draw)}
+  </g>`;
 }
 
 /**
@@ -110,7 +116,7 @@ function drawEntry(
 ) {
   const replica = view.replicas.find((it) => it.id === id);
   if (!replica) return nothing;
-  const { x, y, w, h } = geometry.entry(replica.node - 1, position);
+  const { x, y, w, h } = geometry.entry(replica.node - 1, position, replica.shard);
   const size = geometry.font.small;
   const termW =
     term === 0 || words.length === 0 || geometry.size.hidden.includes('terms')

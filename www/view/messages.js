@@ -70,7 +70,7 @@ export class Messages {
   update(state, view, geometry, isRowVisible, open) {
     const showsWidths = state.playing && state.speed > DOTS_UP_TO;
     if (view !== this.seen || geometry !== this.fitted)
-      this.#follow(view, geometry, showsWidths, isRowVisible);
+      this.#follow(view, geometry, showsWidths, isRowVisible, state);
     const { kind, id: chosen, node } = state.selection;
     const link = kind === 'link' ? `n${node}>n${chosen}` : '';
     for (const arc of this.arcs.values()) {
@@ -110,8 +110,9 @@ export class Messages {
    * @param {Geometry} geometry
    * @param {boolean} showsWidths
    * @param {(row: number) => boolean} isRowVisible
+   * @param {State} state
    */
-  #follow(view, geometry, showsWidths, isRowVisible) {
+  #follow(view, geometry, showsWidths, isRowVisible, state) {
     const back = this.seen !== null && view.timeNs < this.seen.timeNs;
     this.seen = view;
     const refit = geometry !== this.fitted;
@@ -123,7 +124,7 @@ export class Messages {
       const known = this.dots.get(message.id);
       const row = Math.max(0, geometry.rowOf(message.shard));
       if (known) known.message = message;
-      else {
+      else if (!isReport(message, view, state)) {
         const arc = isRowVisible(row) && this.#arcOf(message, view, geometry);
         if (arc) this.dots.set(message.id, new Dot(message, arc));
       }
@@ -173,7 +174,7 @@ export class Messages {
 }
 
 /**
- * The curve of a message; `null` for those of placement and of queued clients, which are not drawn.
+ * The curve of a message; `null` for one between a node and a queued client, or if its end is not drawn.
  * @param {Way} way
  * @param {View} view
  * @param {Geometry} geometry
@@ -182,9 +183,21 @@ export class Messages {
 export function curveOf({ shard, from, to }, view, geometry) {
   const [a, b] = [nodeAtEnd(view, from), nodeAtEnd(view, to)];
   if (a && b) return geometry.hop(a - 1, b - 1, Math.max(0, geometry.rowOf(shard)));
-  return (a || b) && [from, to].some((end) => /^c\d/.test(end))
-    ? geometry.call((a || b) - 1, !a)
-    : null;
+  if (from !== 'placement' && to !== 'placement')
+    return a || b ? geometry.call((a || b) - 1, Number((a ? to : from).slice(1)), !a) : null;
+  if (!geometry.size.hasPlacement) return null;
+  return a || b ? geometry.order((a || b) - 1, !a) : geometry.lookup(to === 'placement');
+}
+
+/**
+ * Whether a message belongs to a node's regular report to placement. These would never let the scene rest.
+ * @type {(way: Way & { id: number }, view: View, state: State) => boolean}
+ */
+export function isReport({ id, shard, from, to }, view, { sceneDetails }) {
+  const isOrder = shard !== null || sceneDetails?.orders.some(([order]) => order === id);
+  return (
+    !isOrder && [from, to].includes('placement') && nodeAtEnd(view, from) + nodeAtEnd(view, to) > 0
+  );
 }
 
 /** @type {(message: Message, state: State) => boolean} */

@@ -55,11 +55,16 @@ function cutNotes(view, geometry, state) {
   if (key === null || !shard) return [];
   const { y, h } = geometry.bar;
   const [x = 0, end = 0] = [key, shard.last + 1].map((it) => geometry.key(partOf(view, it)));
-  const top = y - geometry.heatH;
   if (state.selection.kind === 'shard')
     return [
-      { look: 'cut-off', d: key > shard.first ? `M${x} ${top}H${end}V${y + h}H${x}z` : '' },
-      { look: 'next', d: `M${x} ${top}V${y + h}` },
+      {
+        look: 'cut-off',
+        d:
+          key > shard.first
+            ? `M${x} 0H${end}V${geometry.heatH}H${x}zM${x} ${y}H${end}v${h}H${x}z`
+            : '',
+      },
+      { look: 'next', d: `M${x} 0V${geometry.heatH}M${x} ${y}v${h}` },
     ];
   const { isBuilding } = state.activity.stage(state);
   const words = isBuilding ? 'drag to choose a cut' : 'next: split here';
@@ -137,7 +142,7 @@ function switchNote(view, geometry) {
     !geometry.roomy ||
     geometry.size.hasWalls ||
     geometry.siteH > 0 ||
-    geometry.top - geometry.bar.y - geometry.bar.h < 44
+    geometry.flows.h < 44
   )
     return [];
   const { x, y } = geometry.power(leader.id - 1);

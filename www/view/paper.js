@@ -4,7 +4,7 @@
 import { renderSvg } from '../dom.js';
 import { nodeName } from '../format.js';
 import { nothing, svg } from '../vendor/lit-html.js';
-import { drawCall } from './call.js';
+import { drawCall, drawCard } from './call.js';
 import { widthOf } from './measure.js';
 
 /** @import { PaperState, State } from '../types.d.ts' */
@@ -40,11 +40,15 @@ export class PaperLayer {
 
   /** @param {State} _ */
   update(_) {
-    const { geometry, paper, call, log, paperLayer } = this.scene;
-    const seen = [geometry, paper, call];
+    const { geometry, paper, call, request, log, paperLayer } = this.scene;
+    const seen = [geometry, paper, call, request];
     if (seen.every((it, i) => it === this.seen[i])) return;
     this.seen = seen;
-    if (!geometry || !paper) return renderSvg(nothing, paperLayer);
+    const card =
+      request && geometry?.clientBox
+        ? drawCard(request, `client ${request.client}`, geometry.clientBox)
+        : nothing;
+    if (!geometry || !paper) return renderSvg(card, paperLayer);
     return renderSvg(
       [
         geometry.size.hasVariables
@@ -53,7 +57,7 @@ export class PaperLayer {
               paper.states.map((state) => drawMarks(state, log.indexes, geometry)),
             ]
           : nothing,
-        call ? drawCall(call, log.indexes, geometry) : nothing,
+        call ? drawCall(call, log.indexes, geometry) : card,
       ],
       paperLayer,
     );

@@ -1,95 +1,148 @@
-// The placement table: a column for each node and a row for each shard, as in the scene.
+// Placement: its name, its switch, its map, and the steps of the change that it works on. Part of the scene.
 
-import { byId } from '../dom.js';
-import { hue, nodeName } from '../format.js';
-import { selectionFor, shardOf } from '../model/selection.js';
-import { guard, html, render, repeat } from '../vendor/lit-html.js';
-import { hasKeys } from './scale.js';
+import { keyRange } from '../format.js';
+import { nothing, svg } from '../vendor/lit-html.js';
+import { drawSwitch } from './cards.js';
+import { drawMap } from './map.js';
+import { fitting, widthOf } from './measure.js';
+import { partOf } from './scale.js';
 
-/** @import { Store } from '../state.js' */
-/** @import { Node, PlacementRow, Selection, State, View } from '../types.d.ts' */
+/** @import { Plan, Route, State, View } from '../types.d.ts' */
+/** @import { Geometry } from './geometry.js' */
 
-/** @type {Record<string, string>} */
-const ROLES = {
-  L: 'leader',
-  F: 'follower',
-  C: 'candidate',
-  N: 'learner',
-  U: 'no data yet',
-  '–': 'no replica',
-};
+/** Some words of the plan, and their look. @typedef {[text: string, look: 'title' | 'done' | 'current' | 'soft']} Part */
 
-export class Placement {
-  /** @param {Store} store */
-  constructor(store) {
-    this.store = store;
-    this.root = byId('placement');
-  }
+const GAP = 12;
 
-  /** @param {State} state */
-  update({ view, selection }) {
-    if (!view) return;
-    render(
-      guard([view, selection], () => this.#draw(view, selection)),
-      this.root,
-    );
-  }
-
-  /**
-   * @param {View} view
-   * @param {Selection} selection
-   */
-  #draw(view, selection) {
-    const shard = shardOf(view, selection);
-    // Few rows change between two views, so redraw only those.
-    const row = (/** @type {PlacementRow} */ row) => {
-      const selectedNode = row.shard === shard ? selection.node : 0;
-      return guard([row.cells.join(), selectedNode], () => this.#drawRow(row, selectedNode));
-    };
-    const corner = hasKeys()
-      ? html`<th scope="col">
-          <button type="button" class=${view.placementDown ? 'bad' : ''} @click=${() => this.#select('placement:0')}>placement</button>
-        </th>`
-      : html`<td></td>`;
-    return html`<thead>
-          <tr>
-            ${corner}
-            ${view.nodes.map((node) => drawHead(node, node.id === selection.node))}
-          </tr>
-        </thead>
-        <tbody>${repeat(view.placement, ({ shard }) => shard, row)}</tbody>`;
-  }
-
-  /**
-   * @param {PlacementRow} row
-   * @param {number} selectedNode 0 if no cell of this row is selected
-   */
-  #drawRow({ shard, name, cells }, selectedNode) {
-    const cell = (/** @type {string} */ letter, /** @type {number} */ i) => {
-      const node = i + 1;
-      const pick = `place:${shard}-${node}`;
-      const label = `${name} on ${nodeName(node)}: ${ROLES[letter] ?? letter}`;
-      const select = () => this.#select(pick);
-      // Other tools read a cell's text, so it must contain no whitespace.
-      return html`<td class=${letter === '–' ? 'none' : `is-${letter}`}><button type="button" data-cell=${pick} aria-label=${label} aria-pressed=${node === selectedNode} @click=${select}>${letter}</button></td>`;
-    };
-    return html`<tr class=${hue(shard)}><th scope="row">${name}</th>${cells.map(cell)}</tr>`;
-  }
-
-  /** @param {string} pick */
-  #select(pick) {
-    const { view } = this.store.state;
-    if (view) this.store.set(selectionFor(view, pick));
-  }
+/**
+ * A source that does not know placement's map shows the shards as they are, without a box.
+ * @param {View} view
+ * @param {Geometry} geometry
+ * @param {State} state
+ */
+export function drawPlacement(view, geometry, state) {
+  const { size, bar, placement: box } = geometry;
+  if (!size.hasPlacement && !size.hasBar) return nothing;
+  const known = view.placementMap.length > 0 ? view.placementMap : trueMapOf(view);
+  const isFirstView = size.hasBar && view.shards.length === 1 && !state.isDetailed;
+  const map = drawMap(size.hasPlacement ? 'placement' : 'cluster', known, bar, view, {
+    leaderWord: 'led by',
+    introduces: isFirstView && view.incidents.length === 0 && view.phase.running === 0,
+  });
+  if (!size.hasPlacement) return map;
+  const isChosen = state.selection.kind === 'placement';
+  return svg`<g class="card placement ${view.placementDown ? 'down' : 'well'} ${isChosen ? 'chosen' : ''}">
+    <rect class="back" rx="7" x=${box.x} y=${box.y} width=${box.w} height=${box.h} data-pick="placement:0"></rect>
+    <rect class="veil" rx="7" x=${box.x} y=${box.y} width=${box.w} height=${box.h}></rect>
+    ${drawHead(view, geometry, state)}
+  </g>${map}${drawBrokenKeys(view, geometry, state)}`;
 }
 
 /**
- * @param {Node} node
- * @param {boolean} isSelected
+ * @param {View} view
+ * @returns {Route[]}
  */
-function drawHead({ name, status, isolated }, isSelected) {
-  const isolation = isolated ? 'isolated' : '';
-  const trouble = status === 'up' ? isolation : status;
-  const look = `${trouble ? 'trouble' : ''}${isSelected ? ' chosen' : ''}`;
-  return html`<th scope="col" class=${look}><span>${name}</span><small>${trouble ? ` ${trouble}` : ''}</small></th>`;
+const trueMapOf = ({ shards }) =>
+  shards.map(({ id, first, last, version, leader }) => ({
+    shard: id,
+    first,
+    last,
+    version,
+    leader,
+    stale: false,
+    outdated: [],
+  }));
+
+/**
+ * @param {View} view
+ * @param {Geometry} geometry
+ * @param {State} state
+ */
+function drawHead({ placementDown: isDown }, geometry, { sceneDetails, selection, commands }) {
+  const { placement: box, planH, font, isStacked } = geometry;
+  const [left, y] = [box.x + (isStacked ? 6 : 12), box.y + planH / 2 + 4];
+  const nameW = widthOf('placement', font.title, true);
+  const end = left + nameW + (isDown ? widthOf(' down', font.small, true) : 0) + GAP;
+  const power = { x: box.x + box.w - (isStacked ? 17 : 26), y: box.y + planH / 2 };
+  const room = power.x - (isStacked ? 16 : 24) - end;
+  const idle = isDown
+    ? ['Its disk has this map, but nobody can look a key up here.', 'Its disk has this map.']
+    : ['decides where shards live, and answers lookups', 'decides where shards live'];
+  const plan = sceneDetails?.plan;
+  /** @type {Part[]} */
+  const parts = plan
+    ? partsOf(plan, isDown, room, font.small)
+    : [[fitting(idle, room, font.small), 'soft']];
+  const hasSwitch = commands.includes(isDown ? 'restart_placement' : 'crash_placement');
+  return svg`<g role="button" tabindex="-1" data-pick="placement:0" aria-label=${isDown ? 'placement down' : 'placement, up'} aria-pressed=${selection.kind === 'placement'}>
+      <rect class="tap" rx="7" x=${box.x} y=${box.y + planH - Math.max(24, planH)} width=${end - box.x - GAP / 2} height=${Math.max(24, planH)}></rect>
+      <text class="title" x=${left} y=${y}>placement<tspan class="small bad">${isDown ? ' down' : ''}</tspan></text>
+    </g>
+    <text class="small plan" data-testid=${plan ? 'plan' : nothing} x=${end} y=${y}>${parts.map(([text, look], i) => svg`<tspan class=${look} dx=${i > 0 ? GAP - 4 : 0}>${text} </tspan>`)}</text>
+    ${hasSwitch ? drawSwitch('placement', 'placement', isDown, power, geometry) : nothing}`;
+}
+
+/**
+ * As much of a plan as fits. A crash erases what placement knew about the progress.
+ * @param {Plan} plan
+ * @param {boolean} isDown
+ * @param {number} room
+ * @param {number} size of the font
+ */
+function partsOf({ title, reason, steps, done, others }, isDown, room, size) {
+  /** @type {Part[]} */
+  const all = steps.map((step, i) =>
+    i < done ? [`✓ ${step}`, 'done'] : i === done ? [`▸ ${step}`, 'current'] : [step, 'soft'],
+  );
+  /** @type {(text: string) => Part} */
+  const heading = (text) => [`${text}:`, 'title'];
+  /** @type {Part[]} */
+  const more = others > 0 ? [[`(+${others} more)`, 'soft']] : [];
+  /** @type {Part} */
+  const counter = [`${done + 1} of ${steps.length}`, 'soft'];
+  const current = all.slice(done, done + 1);
+  const explained = heading(reason ? `${title} (${reason})` : title);
+  /** @type {Part[][]} */
+  const paused = [
+    [heading(title), ['paused. Its disk has this target, but not the progress.', 'soft']],
+    [heading(title), ['paused', 'soft']],
+    [['its change is paused', 'soft']],
+    [['paused', 'soft']],
+  ];
+  const running = [
+    [explained, ...all, ...more],
+    ...(reason ? [[explained, ...current, counter]] : []),
+    [heading(title), ...all],
+    all,
+    [heading(title), ...current, counter],
+    [...current, counter],
+    current,
+  ];
+  const widthOfPart = (/** @type {Part} */ [text, look]) =>
+    widthOf(text, size, look === 'title' || look === 'current') + GAP;
+  const fits = (/** @type {Part[]} */ parts) =>
+    parts.reduce((sum, it) => sum + widthOfPart(it), -GAP) <= room;
+  return (isDown ? paused : running).find(fits) ?? (isDown ? [] : [counter]);
+}
+
+/**
+ * Marks the keys that have no owner, or two.
+ * @param {View} view
+ * @param {Geometry} geometry
+ * @param {State} state
+ */
+function drawBrokenKeys(view, geometry, { sceneDetails }) {
+  const { orphaned = [], contested = [] } = sceneDetails ?? {};
+  const { y, h } = geometry.bar;
+  /** @type {(keys: [number, number], before: string, short: string) => unknown} */
+  const draw = ([first, last], before, short) => {
+    const [x = 0, end = 0] = [first, last + 1].map((key) => geometry.key(partOf(view, key)));
+    const [label, w] = [`${before} ${keyRange(first, last)[0]}`, Math.max(4, end - x - 1)];
+    return svg`<g class="broken-keys" role="img" aria-label=${label}><rect rx="4" x=${x} y=${y} width=${w} height=${h}></rect>
+      <text x=${x + w / 2} y=${y + h / 2 + 4}>${fitting([label, short, '✕'], w - 4, 12, true)}</text></g>`;
+  };
+  return [
+    orphaned.map((keys) => draw(keys, 'no replica has', 'no owner')),
+    contested.map((keys) => draw(keys, 'two replicas have served', 'two owners')),
+  ];
 }

@@ -12,11 +12,11 @@ import {
   setPosition,
   setText,
 } from '../dom.js';
-import { count, hue, span } from '../format.js';
-import { svg } from '../vendor/lit-html.js';
+import { count, hue, nodeName, span } from '../format.js';
+import { nothing, svg } from '../vendor/lit-html.js';
 import { fitting, widthOf } from './measure.js';
 
-/** @import { Client, Focus, PendingRequest, State, View } from '../types.d.ts' */
+/** @import { Client, PendingRequest, State, View } from '../types.d.ts' */
 /** @import { Box, Geometry } from './geometry.js' */
 
 const BOUNCE = [{ offset: 0.35, translate: '-16px 6px' }];
@@ -38,10 +38,9 @@ export class Queues {
    * @param {View} view
    * @param {Geometry} geometry
    * @param {State} state
-   * @param {Focus | null} focus
    * @param {boolean} animates
    */
-  update(view, geometry, state, focus, animates) {
+  update(view, geometry, state, animates) {
     const clients = geometry.hasQueues ? view.clients : [];
     const before = this.places;
     this.places = new Map();
@@ -69,25 +68,39 @@ export class Queues {
       pill.draw({ ...client, request }, view, geometry, this.places.get(client.id), isChosen);
       if (animates && client.attempts > Math.max(1, pill.attempts)) pill.body.animate(BOUNCE, 700);
       pill.attempts = client.attempts;
-      pill.element.toggleAttribute('data-subject', focus?.rerouted?.[0] === client.id);
+      pill.element.toggleAttribute('data-subject', geometry.size.mapsOf.includes(client.id));
     });
     renderSvg(
-      clients.length > 0 ? drawLabels(queues, view, geometry, state, focus) : [],
+      clients.length > 0
+        ? [drawLabels(queues, view, geometry, state), this.#drawButtons(geometry)]
+        : [],
       this.labels,
     );
+  }
+
+  /**
+   * A dot is too small for a finger, so each queue of dots is one button, which selects its client with the lowest id.
+   * @param {Geometry} geometry
+   */
+  #drawButtons(geometry) {
+    return (geometry.dotsInLine > 0 ? geometry.size.order : []).map((node) => {
+      const ids = [...this.places].flatMap(([id, place]) => (place.node === node ? id : []));
+      const [{ x, y }, w] = [geometry.client(node - 1, 0), geometry.colW];
+      if (ids.length === 0) return nothing;
+      return svg`<g class="queue" role="button" tabindex="-1" data-pick="client:${Math.min(...ids)}" aria-label="clients at ${nodeName(node)}"><rect class="tap" rx="8" x=${x} y=${y - 7} width=${w} height="25"></rect></g>`;
+    });
   }
 }
 
 /**
  * Beside each leader's queue, where a column is free: how long its clients wait. The first label also counts the
- * answers, or tells of a refused route.
+ * answers.
  * @param {number[]} queues their lengths, from left to right
  * @param {View} view
  * @param {Geometry} geometry
  * @param {State} state
- * @param {Focus | null} focus
  */
-function drawLabels(queues, view, geometry, { sceneDetails }, focus) {
+function drawLabels(queues, view, geometry, { sceneDetails }) {
   const { order } = geometry.size;
   const ledBy = (/** @type {number} */ node) =>
     view.shards.filter((it) => it.leader === node && it.opsPerSecond > 0);
@@ -100,7 +113,7 @@ function drawLabels(queues, view, geometry, { sceneDetails }, focus) {
     `${answered}, last ${age}`,
     answered,
   ];
-  let totals = focus?.rerouted?.[1] ?? (served > 0 ? counts : []);
+  let totals = served > 0 ? counts : [];
   return order.map((node, i) => {
     const side = [1, -1].find(
       (by) => isTaken[i + by] === false && (by > 0 || isTaken.indexOf(true) === i),
@@ -122,11 +135,10 @@ function drawLabels(queues, view, geometry, { sceneDetails }, focus) {
     const hasTwoLines = Math.max(1, geometry.dotsInLine) < view.clients.length;
     const joined = totals.flatMap((total) => waits.slice(0, 2).map((wait) => `${wait} · ${total}`));
     const lines = hasTwoLines ? [waits, totals] : [[...joined, ...totals, ...waits]];
-    const isSubject = Boolean(focus?.rerouted) && totals.length > 0;
     totals = [];
     return lines.map(
       (wordings, line) =>
-        svg`<text class=${isSubject && line === lines.length - 1 ? '' : 'soft'} text-anchor=${side > 0 ? 'start' : 'end'} x=${x} y=${last.y + last.h / 2 + 4 + line * geometry.clientStep}>${fitting(wordings, room, 12)}</text>`,
+        svg`<text class="soft" text-anchor=${side > 0 ? 'start' : 'end'} x=${x} y=${last.y + last.h / 2 + 4 + line * geometry.clientStep}>${fitting(wordings, room, 12)}</text>`,
     );
   });
 }
@@ -156,20 +168,21 @@ class Pill {
    * @param {Client & { request: PendingRequest | undefined }} client a user's application has its request only as text
    * @param {View} view
    * @param {Geometry} geometry
-   * @param {Box | undefined} box none while it waits for nothing
+   * @param {Box & { node: number } | undefined} box none while it waits for nothing
    * @param {boolean} chosen
    */
   draw(client, view, geometry, box, chosen) {
     const { id, pending, queuePosition, attempts, request } = client;
-    const shard = view.shards.find(
-      ({ first, last }) => !request || (first <= request.key && request.key <= last),
+    // A client has the colour of the shard that it believes in.
+    const route = client.routes.find(({ first, last, leader }) =>
+      request ? first <= request.key && request.key <= last : leader === box?.node,
     );
     const waiting = queuePosition === null ? 'coming' : 'waits';
     const state = !box ? 'idle' : queuePosition === 0 ? 'served' : waiting;
     setAttribute(
       this.element,
       'class',
-      `client ${hue(shard?.id ?? null)} ${state}${chosen ? ' chosen' : ''}`,
+      `client ${hue(route?.shard ?? (view.shards.length === 1 ? (view.shards[0]?.id ?? null) : null))} ${state}${chosen ? ' chosen' : ''}`,
     );
     setAttribute(this.element, 'aria-pressed', geometry.dotsInLine > 0 ? null : String(chosen));
     // An idle client is hidden.

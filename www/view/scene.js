@@ -11,13 +11,14 @@ import { selectionFor } from '../model/selection.js';
 import { Blocks } from './blocks.js';
 import { Cards, drawnLinks } from './cards.js';
 import { Chips } from './chips.js';
-import { drawClientBox } from './client-box.js';
+import { drawClientBoxes } from './client-box.js';
 import { Geometry } from './geometry.js';
 import { KeySpace } from './keyspace.js';
 import { drawLabels } from './labels.js';
 import { endOfLog, OpenLog } from './log-rows.js';
 import { Messages } from './messages.js';
 import { drawNotes } from './notes.js';
+import { drawPlacement } from './placement.js';
 import { placesOf } from './places.js';
 import { Queues } from './queues.js';
 import { cellFinder, rowsOf } from './rows.js';
@@ -25,10 +26,11 @@ import { hasKeys, keyAt, partOf } from './scale.js';
 import { drawSites } from './sites.js';
 import { Snapshots } from './snapshots.js';
 import { Targets } from './targets.js';
+import { drawTombstones } from './tombstones.js';
 import { drawWalls } from './walls.js';
 
 /** @import { Store } from '../state.js' */
-/** @import { Focus, LogRows, Paper, PaperCall, Replica, State, View } from '../types.d.ts' */
+/** @import { Focus, LogRows, OpenRequest, Paper, PaperCall, Replica, State, View } from '../types.d.ts' */
 
 const HUES = 8;
 /** How far the handle of the cut reaches below the keys. */
@@ -42,6 +44,8 @@ const SHRINK_MIN = 0.8;
 const PAPER_ENTRIES = 4;
 /** With more shards, there is no room to open the log of one. */
 const SHARDS_WITH_LOG_MAX = 3;
+/** More boxes would be too narrow for their maps. */
+const CLIENT_BOXES_MAX = 2;
 /** The highest speed (virtual seconds per real second) at which elements are animated. */
 const GLIDE = 1;
 
@@ -49,7 +53,7 @@ export class Scene {
   /**
    * @param {HTMLElement} root
    * @param {Store} store
-   * @param {(nodes: number[]) => void} toggle crashes nodes, or restarts them
+   * @param {(target: number[] | 'placement') => void} toggle crashes nodes or placement, or restarts them
    */
   constructor(root, store, toggle) {
     this.root = root;
@@ -65,16 +69,19 @@ export class Scene {
         createSvg('g', { class: `layer-${name}`, 'aria-hidden': `${isMute}` }),
       );
     // Exported pictures leave invitations out. Mute layers repeat what the chips and the headline say.
-    const [cards, vacancies, arcs] = [layer('cards'), layer('vacancies invitation'), layer('arcs')];
+    const cards = layer('cards');
+    this.tombstones = layer('tombstones');
+    const [vacancies, arcs] = [layer('vacancies invitation'), layer('arcs')];
     this.chips = new Chips(layer('chips'));
     this.blocks = new Blocks(layer('blocks', true));
     const log = layer('log');
-    this.client = layer('client');
     this.messages = new Messages(arcs, layer('dots'));
     this.snapshots = new Snapshots(layer('snapshots', true));
     this.targets = new Targets(vacancies, layer('targets invitation'));
     this.cover = layer('cover').appendChild(createSvg('path'));
     const flows = layer('flows');
+    this.placement = layer('placement');
+    this.client = layer('client');
     this.keys = new KeySpace(layer('keys'), flows);
     this.cards = new Cards(cards, layer('links'), layer('heads'));
     this.walls = layer('walls');
@@ -85,6 +92,8 @@ export class Scene {
     this.paper = null;
     /** The call that is open. @type {PaperCall | null} */
     this.call = null;
+    /** The same for a client's request. @type {OpenRequest | null} */
+    this.request = null;
     this.queues = new Queues(layer('lines'));
     this.notes = layer('notes');
     /** controls/handles.js draws these. */
@@ -132,7 +141,8 @@ export class Scene {
       const power = target?.closest('[data-power]')?.getAttribute('data-power');
       // The second click of a double click is ignored.
       if (power) {
-        if (event.detail !== 2) toggle(power.split(' ').map(Number));
+        if (event.detail !== 2)
+          toggle(power === 'placement' ? power : power.split(' ').map(Number));
       } else this.#pick(target, event.clientX - this.surface.getBoundingClientRect().left);
     });
   }
@@ -148,22 +158,24 @@ export class Scene {
     if (!view || this.size.width === 0 || isSkipped) return;
     this.headlineId = headlineId;
     const focus = focusOf(state);
-    const log = hiddenOf(state).includes('log') ? null : logOf(focus, state, view);
-    this.paper = (log && focus?.paper) ?? null;
     const hidden = hiddenOf(state);
+    const logs = hidden.includes('log') ? [] : logsOf(focus, state, view);
+    this.paper = (logs[0] && focus?.paper) ?? null;
+    this.request = requestOf(state);
     this.call =
       hidden.includes('fields') && selection.kind !== 'message' ? null : callOf(this.paper, state);
     this.root.classList.toggle('no-roles', hidden.includes('roles'));
     this.root.classList.toggle('paper', this.paper !== null);
-    this.root.classList.toggle('calling', this.call !== null);
-    const geometry = this.#fit(view, state, focus, log);
+    this.root.classList.toggle('calling', (this.call ?? this.request) !== null);
+    const geometry = this.#fit(view, state, focus, logs);
     const still = !state.playing && !state.isServing;
     this.root.classList.toggle('paused', still);
     this.root.classList.toggle('arrows', isDetailed && (still || state.reducedMotion));
     const isFaster = state.playing && state.speed > GLIDE;
     this.root.classList.toggle('faster', isFaster);
     const isRowVisible = this.#isRowVisible(geometry);
-    const detail = isDetailed ? 'numbers' : 'task';
+    const showsEpochs = focus?.isAboutMaps || geometry.size.mapsOf.length > 0;
+    const detail = isDetailed ? 'numbers' : showsEpochs ? 'epoch' : 'task';
     const seen = [
       view,
       geometry,
@@ -178,6 +190,8 @@ export class Scene {
     if (seen.some((item, i) => item !== this.seen[i])) {
       this.seen = seen;
       this.keys.update(view, geometry, state);
+      renderSvg(drawPlacement(view, geometry, state), this.placement);
+      renderSvg(drawTombstones(view, geometry, state), this.tombstones);
       const { sides = [], unabsorbed = [], sites = [] } = sceneDetails ?? {};
       this.cards.update(view, geometry, state);
       renderSvg([drawSites(view, sites, geometry), drawWalls(view, sides, geometry)], this.walls);
@@ -188,7 +202,8 @@ export class Scene {
         cellFinder(view, sceneDetails),
         isOutsideSubject(focus, state),
       );
-      this.chips.update(view, places, geometry, {
+      const living = places.filter(({ replica }) => replica.role !== 'tombstone');
+      this.chips.update(view, living, geometry, {
         selection,
         isRowVisible,
         detail,
@@ -206,14 +221,11 @@ export class Scene {
         animates,
       );
       this.targets.update(view, geometry, state);
-      this.log.update(log, focus?.quorums ?? [], view, geometry);
-      this.queues.update(view, geometry, state, focus, animates);
+      this.log.update(logs, focus?.quorums ?? [], view, geometry);
+      this.queues.update(view, geometry, state, animates);
+      const isOpen = geometry.clientBox && (this.call ?? this.request);
       renderSvg(
-        drawClientBox(
-          this.call || isBare(state) ? null : (state.commentary?.client ?? null),
-          geometry,
-          selection.kind === 'client',
-        ),
+        isOpen || isBare(state) ? [] : drawClientBoxes(view, geometry, state, focus),
         this.client,
       );
       renderSvg(drawNotes(view, geometry, state), this.notes);
@@ -227,10 +239,11 @@ export class Scene {
    * @param {View} view
    * @param {State} state
    * @param {Focus | null} focus
-   * @param {LogRows | null} log
+   * @param {LogRows[]} logs
    * @returns {Geometry}
    */
-  #fit(view, state, focus, log) {
+  #fit(view, state, focus, logs) {
+    const [log] = logs;
     const details = state.sceneDetails;
     const hasClient = Boolean(state.commentary?.client) && !state.isDetailed;
     const { width, height } = this.size;
@@ -252,7 +265,7 @@ export class Scene {
       rows: rowsOf(view, details, log ? (focus?.shards ?? []) : []),
       hasSleeping: view.sleepingRanges.length > 0,
       values: details?.showsValues ? view.keySpace.last - view.keySpace.first + 1 : 0,
-      logShard: log?.shard ?? 0,
+      logShards: logs.map(({ shard }) => shard),
       isPaper: this.paper !== null,
       hasVariables: this.paper !== null && !hiddenOf(state).includes('variables'),
       hidden: hiddenOf(state),
@@ -261,10 +274,12 @@ export class Scene {
         : hasClient || !keyed
           ? 5
           : 4,
-      hasLabels: focus !== null && log !== null,
+      hasLabels: focus !== null && log !== undefined,
       clients: hasClient ? 0 : view.clients.length,
       hasClient,
       hasBar: keyed && !showsValues(state),
+      hasPlacement: keyed && showsPlacement(state, view),
+      mapsOf: keyed ? clientsWithMaps(state, view, hasClient) : [],
       hasHandle: handleKeyOf(state) !== null,
       hasGauges: Boolean(details?.busyMs.length),
       hasLinks: drawnLinks(view, sides).length > 0,
@@ -277,11 +292,17 @@ export class Scene {
     this.root.classList.toggle('no-ease', resized);
     this.shape = shape;
     // A scene that is slightly too large shrinks, instead of scrolling.
-    const leastShrink = size.isPaper ? SHRINK_MIN / this.growth : SHRINK_MIN;
+    const leastShrink =
+      size.isPaper || (hasClient && size.mapsOf.length > 0) ? SHRINK_MIN / this.growth : SHRINK_MIN;
     let least = new Geometry(size);
     // The variables give way to everything else.
     if (size.hasVariables && height / least.height < leastShrink) {
       size.hasVariables = false;
+      least = new Geometry(size);
+    }
+    // So does placement in a lesson, unless the sentence is about maps.
+    if (size.hasPlacement && !size.hasBar && !focus?.isAboutMaps && height < least.height) {
+      size.hasPlacement = false;
       least = new Geometry(size);
     }
     const allowed = (/** @type {number} */ ratio) =>
@@ -393,9 +414,14 @@ export class Scene {
       };
     }
     if (kind === 'client') {
-      const box = geometry.clientBox ?? this.queues.places.get(id);
-      if (box) return onPage(box);
+      return onPage(
+        geometry.clientBox
+          ? geometry.boxOfClient(id)
+          : (this.queues.places.get(id) ?? geometry.routesBox),
+      );
     }
+    if (kind === 'placement')
+      return { ...onPage({ x: geometry.left, y: geometry.flows.y }), below: true };
     const shard = kind === 'place' ? id : (view.replicas.find((r) => r.id === id)?.shard ?? 0);
     const row = geometry.rowOf(shard);
     if ((kind === 'replica' || kind === 'place') && row >= 0)
@@ -455,6 +481,51 @@ function showsValues(state) {
 }
 
 /**
+ * Whether clients and placement can disagree about the shards. A lesson about a single group needs no maps.
+ * @type {(state: State, view: View) => boolean}
+ */
+const hasShards = ({ commentary }, view) =>
+  view.shards.length > 1 || view.placementDown || Boolean(commentary?.isAboutShards);
+
+/** @type {(state: State, view: View) => boolean} */
+function showsPlacement(state, view) {
+  const isKnown =
+    view.placementMap.length > 0 || (view.sleepingRanges.length > 0 && state.sceneDetails !== null);
+  return (
+    isKnown &&
+    !hiddenOf(state).includes('placement') &&
+    (!showsValues(state) || hasShards(state, view))
+  );
+}
+
+/**
+ * The clients that show their maps: those of the latest requests, or below the queues the selected one or the headline's.
+ * @type {(state: State, view: View, hasBoxes: boolean) => number[]}
+ */
+function clientsWithMaps(state, view, hasBoxes) {
+  const { selection, commentary } = state;
+  if (hasBoxes) {
+    const ids = new Set(commentary?.client?.requests.map(({ client }) => client).reverse());
+    const latest = ids.size > 0 ? [...ids].slice(0, CLIENT_BOXES_MAX) : [1];
+    return hasShards(state, view) ? latest.sort((a, b) => a - b) : [];
+  }
+  const told = hasShards(state, view) && !state.isDetailed ? headlineOf(state)?.client : null;
+  const id = selection.kind === 'client' ? selection.id : told;
+  return view.clients.flatMap((it) => (it.id === id ? id : []));
+}
+
+/**
+ * The request that the selected message belongs to.
+ * @param {State} state
+ */
+function requestOf({ commentary, selection: { kind, id } }) {
+  return (
+    (kind === 'message' && commentary?.attempts.find(({ messages }) => messages.includes(id))) ||
+    null
+  );
+}
+
+/**
  * The parts of the stage that a lesson has not introduced.
  * @param {State} state
  */
@@ -485,18 +556,19 @@ function callOf(paper, { view, selection: { kind, id } }) {
 }
 
 /**
- * The log that is open. Without a narrator, that is the log of a single group, or of a single shard with a fault.
+ * The logs that are open. Without a narrator, that is the log of a single group, or of a single shard with a fault.
  * @param {Focus | null} focus
  * @param {State} state
  * @param {View} view
  */
-function logOf(focus, { commentary, isDetailed }, view) {
+function logsOf(focus, { commentary, isDetailed }, view) {
   const { shards, sleepingRanges, incidents } = view;
-  if (shards.length > SHARDS_WITH_LOG_MAX || sleepingRanges.length > 0) return null;
+  if (shards.length > SHARDS_WITH_LOG_MAX || sleepingRanges.length > 0) return [];
   if (commentary)
-    return shards.some(({ id }) => id === focus?.log?.shard) ? (focus?.log ?? null) : null;
+    return focus?.logs.filter((log) => shards.some(({ id }) => id === log.shard)) ?? [];
   const hasFault = !isDetailed && incidents.some(({ endedNs }) => endedNs === null);
-  return shards.length === 1 && (hasFault || !hasKeys()) ? endOfLog(view) : null;
+  const log = shards.length === 1 && (hasFault || !hasKeys()) ? endOfLog(view) : null;
+  return log ? [log] : [];
 }
 
 /**
@@ -511,22 +583,20 @@ function isOutsideSubject(focus, state) {
   return ({ shard }) => shards.length > 0 && !shards.includes(shard) && shard !== own;
 }
 
-/** Shapes that others refer to: the hatch of a node that is down, the disc that a learner fills, and the gradients of the shards. */
+/** Shapes that others refer to: the hatches of what is down and what is outdated, the disc that a learner fills, and the gradients of the shards. */
 function definitions() {
-  const hatch = createSvg('pattern', {
-    id: 'hatch',
-    width: 7,
-    height: 7,
-    patternUnits: 'userSpaceOnUse',
-    patternTransform: 'rotate(45)',
-  });
-  hatch.append(createSvg('path', { d: 'M0 0V7', class: 'hatch' }));
+  const hatch = (/** @type {string} */ id) =>
+    createSvg(
+      'pattern',
+      { id, width: 7, height: 7, patternUnits: 'userSpaceOnUse', patternTransform: 'rotate(45)' },
+      createSvg('path', { d: 'M0 0V7', class: id }),
+    );
   const disc = createSvg('clipPath', { id: 'disc' }, createSvg('circle', { r: 1 }));
   const fades = Array.from({ length: HUES }, (_, i) => [
     fade('heat', hue(i + 1), 0.6, 1),
     fade('flow', hue(i + 1), 0.08, 0.42),
   ]);
-  return createSvg('defs', {}, hatch, disc, ...fades.flat());
+  return createSvg('defs', {}, hatch('hatch'), hatch('outdated-hatch'), disc, ...fades.flat());
 }
 
 /**

@@ -1,11 +1,11 @@
-// The Messages panel: a sequence diagram with a line for each node and time to the right. Picking a message or an event lists its causes
-// and numbers them in the diagram.
+// The Messages panel: a sequence diagram with a line for placement, each node and the clients, and time to the right.
+// Picking a message or an event lists its causes and numbers them in the diagram.
 
 import { byId, watchSize } from '../dom.js';
-import { clock, count, hue, nodeName, span } from '../format.js';
+import { clock, count, endName, hue, nodeName, span } from '../format.js';
 import { html, nothing, render, repeat, svg } from '../vendor/lit-html.js';
 import { drawCauses, LoadedMoment } from './recent.js';
-import { ticks } from './scale.js';
+import { hasKeys, ticks } from './scale.js';
 import { TimeWindow } from './time-window.js';
 
 /** @import { Session } from '../session.js' */
@@ -16,7 +16,9 @@ const MARGIN_NS = 5e6;
 /** Room for the name of an activity, and for a time on the axis. */
 const [NAME_WIDTH, TICK_WIDTH] = [56, 90];
 /** Room on the right for names, and above and below the lines. */
-const [RIGHT, ABOVE, BELOW] = [44, 20, 24];
+const [RIGHT, ABOVE, BELOW] = [72, 20, 24];
+/** More clients share one line. */
+const CLIENT_LANES_MAX = 2;
 /** If two cause numbers are closer than this, only the later one is shown. */
 const NUMBER_WIDTH = 15;
 /**
@@ -42,9 +44,9 @@ export class SequenceDiagram {
     this.root = byId('panel-messages');
     /** @type {MessageDiagram | null} */
     this.diagram = null;
-    /** The ids of the nodes, from the top down. */
     /** @type {number[]} */
     this.nodes = [];
+    this.clients = 0;
     /** The causes of the picked event, earliest first. */
     /** @type {Cause[]} */
     this.causes = [];
@@ -67,6 +69,7 @@ export class SequenceDiagram {
     if (!this.moment.follow(state)) return;
     this.causes = [];
     this.nodes = state.view?.nodes.map(({ id }) => id) ?? [];
+    this.clients = state.view?.clients.length ?? 0;
     this.period.follow(this.moment.timeNs);
   }
 
@@ -108,7 +111,7 @@ export class SequenceDiagram {
           ${drawCauses(causes)}
         </div>
         <div class="sequence">
-          <svg role="group" aria-label="Messages between nodes" width=${size.width} height=${size.height}>
+          <svg role="group" aria-label="Messages" width=${size.width} height=${size.height}>
             ${diagram && size.width > 0 ? this.#drawDiagram(diagram) : nothing}
           </svg>
         </div>`,
@@ -127,7 +130,7 @@ export class SequenceDiagram {
       this.session.playback.seek(period.toNs < period.nowNs ? period.toNs : completeFromNs);
     return html`<p class="soft">
         Select a line or a dot to see what caused it, or a name to zoom to it.
-        ${folded > 0 ? `${count(folded)} heartbeats, entries and their replies are hidden.` : nothing}
+        ${folded > 0 ? `${count(folded)} heartbeats, entries, requests of clients and their replies are hidden.` : nothing}
       </p>
       <p class="soft" ?hidden=${isComplete}>
         Messages before ${clock(completeFromNs)} are not shown.
@@ -165,32 +168,46 @@ export class SequenceDiagram {
     });
   }
 
+  /**
+   * The names of the lines, from the top down.
+   * @param {SentMessage[]} messages
+   */
+  #lanes(messages) {
+    const hasClients = hasKeys() || messages.some(({ from }) => from[0] === 'c');
+    const own = Array.from({ length: hasClients ? this.clients : 0 }, (_, i) => `c${i + 1}`);
+    const clients = own.length > CLIENT_LANES_MAX ? ['clients'] : own;
+    return [...(hasKeys() ? ['placement'] : []), ...this.nodes.map((id) => `n${id}`), ...clients];
+  }
+
   /** @param {MessageDiagram} diagram */
   #drawDiagram({ fromNs, toNs, messages, events, activities, completeFromNs }) {
-    const { size, nodes, causes } = this;
+    const { size, causes } = this;
+    const lanes = this.#lanes(messages);
     const right = size.width - RIGHT;
-    const step = (size.height - ABOVE - BELOW) / Math.max(1, nodes.length - 1);
+    const step = (size.height - ABOVE - BELOW) / Math.max(1, lanes.length - 1);
     const x = (/** @type {number} */ ns) => ((ns - fromNs) / Math.max(1, toNs - fromNs)) * right;
-    const y = (/** @type {number | null} */ node) =>
-      ABOVE + Math.max(0, nodes.indexOf(node ?? 0)) * step;
+    // The clients that have no line of their own share the last one.
+    const yOf = (/** @type {string} */ end) =>
+      ABOVE + (lanes.includes(end) ? lanes.indexOf(end) : lanes.length - 1) * step;
+    const y = (/** @type {number | null} */ node) => yOf(`n${node}`);
     const at = (/** @type {{ timeNs: number, node: number | null }} */ { timeNs, node }) =>
       `translate(${x(timeNs)} ${y(node)})`;
     const isCause = new Set(causes.map(({ seq }) => seq));
-    const line = (/** @type {number} */ node) =>
-      svg`<path d="M0 ${y(node)}H${right}"></path><text x=${right + 10} y=${y(node) + 4}>${nodeName(node)}</text>`;
+    const line = (/** @type {string} */ end) =>
+      svg`<path d="M0 ${yOf(end)}H${right}"></path><text x=${right + 8} y=${yOf(end) + 4}>${endName(end)}</text>`;
     const message = (/** @type {SentMessage} */ message) => {
       const { seq, arrived, kind, reply, shard, from, to, sentNs, endedNs } = message;
       const { along, across, tip } = endOf(message);
-      const [startX, startY] = [x(sentNs), y(from)];
+      const [startX, startY] = [x(sentNs), yOf(from)];
       const [dx, dy] = [
         (x(endedNs ?? this.period.nowNs) - startX) * along,
-        (y(to) - startY) * across,
+        (yOf(to) - startY) * across,
       ];
       const d = `M${startX} ${startY}l${dx} ${dy}`;
       const angle = (Math.atan2(dy, dx) * 180) / Math.PI;
       const look = `${reply ? ' reply' : ''}${arrived !== null && isCause.has(arrived) ? ' traced' : ''}`;
       return svg`<g class="sent-message ${hue(shard)}${look}" @click=${() => this.#explain(arrived ?? seq)}>
-        <title>${kind.replace('_', '-')}${reply ? ' reply' : ''}, ${nodeName(from)} to ${nodeName(to)}</title>
+        <title>${kind.replace('_', '-')}${reply ? ' reply' : ''}, ${endName(from)} to ${endName(to)}</title>
         <path d=${d}></path>
         <path class="tip" d=${tip} transform="translate(${startX + dx} ${startY + dy}) rotate(${angle})"></path>
         <path class="reach" d=${d}></path>
@@ -226,7 +243,7 @@ export class SequenceDiagram {
     return svg`
       <rect class="missing" width=${Math.max(0, Math.min(right, x(completeFromNs)))} height=${size.height}></rect>
       <g class="times">${times.map(({ ns, text }) => svg`<path d="M${x(ns)} 0V${size.height}"></path><text x=${x(ns) + 3} y=${size.height - 3}>${text}</text>`)}</g>
-      <g class="lines">${nodes.map(line)}</g>
+      <g class="lines">${lanes.map(line)}</g>
       <svg class="ways" width=${right}>${repeat(messages, ({ seq, arrived }) => `${seq} ${arrived}`, message)}</svg>
       ${this.#drawActivities(activities, x, y)}
       <g class="marks">${repeat(events, ({ seq }) => seq, event)}</g>

@@ -4,9 +4,10 @@
 import { renderSvg } from '../dom.js';
 import { hue, nodeName } from '../format.js';
 import { heldPieces, moveOf, thirdReplicaOf } from '../model/moves.js';
-import { repeat, svg } from '../vendor/lit-html.js';
+import { nothing, repeat, svg } from '../vendor/lit-html.js';
 import { CROWN } from './chips.js';
 import { fitting } from './measure.js';
+import { tombstonesOf } from './tombstones.js';
 
 /** @import { Move } from '../model/moves.js' */
 /** @import { State, View } from '../types.d.ts' */
@@ -34,7 +35,10 @@ export class Targets {
     const pieces = heldPieces(state);
     const [held] = pieces;
     const isEmpty = (/** @type {number} */ shard, /** @type {number} */ node) =>
-      !view.replicas.some((it) => it.shard === shard && it.node === node);
+      !view.replicas.some(
+        (it) => it.shard === shard && it.node === node && it.role !== 'tombstone',
+      );
+    const tombstones = tombstonesOf(view, state);
     const boxOf = (/** @type {number} */ shard, /** @type {number} */ node) =>
       geometry.chip(node - 1, geometry.rowOf(shard));
     const third = thirdReplicaOf(state);
@@ -54,7 +58,9 @@ export class Targets {
         ({ shard, node }) =>
           third?.shard === shard.id && third.voters.at(-1) === node
             ? drawOffer(shard, node, boxOf(shard.id, node), geometry)
-            : drawPlace(shard, node, boxOf(shard.id, node), state),
+            : tombstones.some((it) => it.shard === shard.id && it.node === node)
+              ? nothing
+              : drawPlace(shard, node, boxOf(shard.id, node), state),
       ),
       this.placeRoot,
     );

@@ -64,7 +64,7 @@ impl fmt::Display for FailedAttempt {
             ),
             FailureReason::StaleEpoch => write!(
                 f,
-                "The request named version {version} of {shard}, but {node} has another one. The \
+                "The request named epoch {version} of {shard}, but {node} has another one. The \
                  request had no effect, and the reply carries the new descriptors."
             ),
             FailureReason::NotLeader(leader) => {

@@ -193,11 +193,7 @@ impl Node {
         proof: ReplyProof,
     ) {
         self.0.context.probe.record(|| {
-            let (mut keys, version) = match *request {
-                Request::Write(Write { version, .. })
-                | Request::Read { version, .. }
-                | Request::Scan { version, .. } => (request.keys(), version),
-            };
+            let (mut keys, version) = (request.keys(), request.version());
             if let Reply::Page { next, .. } = reply {
                 keys = KeyRange { end: *next, ..keys };
             }

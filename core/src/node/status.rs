@@ -11,7 +11,7 @@ use crate::key::Descriptor;
 use crate::order::Order;
 use crate::raft::log_store::LogStore;
 use crate::raft::state::ShardState;
-use crate::raft::types::{LogId, Membership, StoredMembership};
+use crate::raft::types::{LogId, Membership, RecordState, StoredMembership};
 use crate::raft::{RaftStatus, rows};
 pub use crate::replica::LogTail;
 use crate::replica::{Replica, ReplicaStatus};
@@ -66,6 +66,14 @@ impl Node {
         let disk = &self.0.context.disk;
         let live = rows::live(self.0.context.node, disk).into_iter();
         live.map(|address| crate::replica::stored_status(address, disk)).collect()
+    }
+
+    /// The destroyed replicas that the disk remembers, by id.
+    #[doc(hidden)]
+    pub fn tombstones(&self) -> Vec<ReplicaAddress> {
+        let (node, catalog) = (self.id(), rows::catalog(self.disk()).into_iter());
+        let destroyed = catalog.filter(|it| matches!(it.1.state, RecordState::Tombstone(_)));
+        destroyed.map(|(replica, it)| ReplicaAddress { node, shard: it.shard, replica }).collect()
     }
 
     /// The last `entries` of the log of each replica that has started, or is on the disk of a node that is

@@ -8,6 +8,7 @@
 //! whose loss a shard survives.
 
 use super::Layout;
+use super::changes::Reason;
 use super::health::{Allowed, Rights};
 use super::sites::Sites;
 use super::view::{ClusterView, ShardView};
@@ -87,6 +88,13 @@ impl Measure {
         }
     }
 
+    fn reason(self, nodes: [(NodeId, u32); 2]) -> Reason {
+        match self {
+            Self::Load => Reason::UnevenLoad(nodes),
+            Self::Leaders => Reason::UnevenLeaders(nodes),
+        }
+    }
+
     /// The sum for each node, over the shards that it leads.
     fn sums(self, nodes: &[NodeId], shards: &[ShardPlacement]) -> Vec<(u32, NodeId)> {
         let led_by = |node| shards.iter().filter(move |s| s.leader == node);
@@ -112,8 +120,8 @@ fn counts(nodes: &[NodeId], shards: &[ShardPlacement]) -> Vec<(u32, NodeId)> {
     nodes.iter().map(|node| (u32::try_from(of(*node)).unwrap_or(u32::MAX), *node)).collect()
 }
 
-/// The next move; `None` if the nodes are balanced.
-pub(super) fn best_move(view: &ClusterView, activity: Activity) -> Option<Move> {
+/// The next move and its reason; `None` if the nodes are balanced.
+pub(super) fn best_move(view: &ClusterView, activity: Activity) -> Option<(Move, Reason)> {
     let live: Vec<_> =
         view.nodes.iter().filter(|it| it.has_reported && it.is_live).map(|it| it.id).collect();
     let placement =
@@ -142,7 +150,7 @@ fn next_move(
     sites: &Sites,
     shards: &[ShardPlacement],
     activity: Activity,
-) -> Option<Move> {
+) -> Option<(Move, Reason)> {
     shift_leader((Measure::Load, activity), nodes, rights, sites, shards)
         .or_else(|| shift_leader((Measure::Leaders, activity), nodes, rights, sites, shards))
         .or_else(|| shift_replica(nodes, rights, sites, shards))
@@ -156,7 +164,7 @@ fn shift_leader(
     rights: &dyn Fn(NodeId) -> Rights,
     sites: &Sites,
     shards: &[ShardPlacement],
-) -> Option<Move> {
+) -> Option<(Move, Reason)> {
     let (mut sums, counts) = (measure.sums(nodes, shards), counts(nodes, shards));
     sums.order();
     let number =
@@ -180,10 +188,11 @@ fn shift_leader(
                 // load.
                 let after = (less + share).max(most - share);
                 let cost = (after, !votes, s.operations_per_second);
+                let reason = measure.reason([(from, most), (to, less)]);
                 if votes {
-                    moves.push((cost, Move::Leader { shard, from, to }));
+                    moves.push((cost, (Move::Leader { shard, from, to }, reason)));
                 } else if held(to) <= held(from) && s.may_move(from, to, sites) {
-                    moves.push((cost, Move::Replica { shard, from, to }));
+                    moves.push((cost, (Move::Replica { shard, from, to }, reason)));
                 }
             }
         }
@@ -198,7 +207,7 @@ fn shift_replica(
     rights: &dyn Fn(NodeId) -> Rights,
     sites: &Sites,
     shards: &[ShardPlacement],
-) -> Option<Move> {
+) -> Option<(Move, Reason)> {
     let (mut counts, loads) = (counts(nodes, shards), Measure::Load.sums(nodes, shards));
     let busy = counts.iter().zip(loads).map(|((count, _), (load, node))| (*count, load, node));
     let mut busy: Vec<_> = busy.collect();
@@ -206,7 +215,7 @@ fn shift_replica(
     counts.retain(|(_, node)| rights(*node).gets_replicas == Allowed::Yes);
     counts.order();
     busy.iter().rev().find_map(|&(most, _, from)| {
-        counts.iter().take_while(|(fewer, _)| fewer + 2 <= most).find_map(|&(_, to)| {
+        counts.iter().take_while(|(fewer, _)| fewer + 2 <= most).find_map(|&(fewer, to)| {
             let movable = |s: &&ShardPlacement| {
                 s.movable
                     && s.voters.contains(&from)
@@ -215,7 +224,8 @@ fn shift_replica(
             };
             let least_loaded =
                 shards.iter().filter(movable).min_by_key(|s| (s.operations_per_second, s.shard));
-            least_loaded.map(|s| Move::Replica { shard: s.shard, from, to })
+            let reason = Reason::UnevenReplicas([(from, most), (to, fewer)]);
+            least_loaded.map(|s| (Move::Replica { shard: s.shard, from, to }, reason))
         })
     })
 }
@@ -225,8 +235,10 @@ mod tests {
     use super::*;
     use crate::placement::NodeState;
 
-    fn healthy(_: NodeId) -> Rights {
-        NodeState::Healthy.rights()
+    /// The next move if all nodes are healthy.
+    fn choose(nodes: &[NodeId], shards: &[ShardPlacement], activity: Activity) -> Option<Move> {
+        let healthy = |_| NodeState::Healthy.rights();
+        next_move(nodes, &healthy, &Sites::default(), shards, activity).map(|it| it.0)
     }
 
     fn nodes(n: u16) -> Vec<NodeId> {
@@ -272,9 +284,7 @@ mod tests {
     /// Makes moves until the nodes are balanced. Returns their number.
     fn balance(nodes: &[NodeId], shards: &mut [ShardPlacement]) -> usize {
         for moves in 0..500 {
-            let Some(chosen) =
-                next_move(nodes, &healthy, &Sites::default(), shards, Activity::Moving)
-            else {
+            let Some(chosen) = choose(nodes, shards, Activity::Moving) else {
                 return moves;
             };
             execute_move(shards, chosen);
@@ -302,18 +312,14 @@ mod tests {
             &[(&[1, 2, 3], 0), (&[2, 1, 3], 0), (&[3, 1, 2], 0)],
         ];
         for (rows, n) in cases.into_iter().zip([5, 3, 5, 3]) {
-            assert_eq!(
-                next_move(&nodes(n), &healthy, &Sites::default(), &table(rows), Activity::Moving),
-                None,
-                "{rows:?}"
-            );
+            assert_eq!(choose(&nodes(n), &table(rows), Activity::Moving), None, "{rows:?}");
         }
     }
 
     #[test]
     fn a_leadership_transfer_is_preferred_to_moving_data() {
         let shards = table(&[(&[1, 2, 3], 90), (&[1, 2, 3], 60)]);
-        let chosen = next_move(&nodes(3), &healthy, &Sites::default(), &shards, Activity::Moving);
+        let chosen = choose(&nodes(3), &shards, Activity::Moving);
         let to = NodeId(2);
         assert_eq!(chosen, Some(Move::Leader { shard: ShardId(2), from: NodeId(1), to }));
     }
@@ -323,7 +329,7 @@ mod tests {
         let mut shards = table(&[(&[1, 2, 3], 90), (&[1, 2, 3], 60), (&[1, 2, 3], 50)]);
         shards[1].movable = false;
         let (from, to) = (NodeId(1), NodeId(2));
-        let chosen = next_move(&nodes(3), &healthy, &Sites::default(), &shards, Activity::Moving);
+        let chosen = choose(&nodes(3), &shards, Activity::Moving);
         assert_eq!(chosen, Some(Move::Leader { shard: ShardId(1), from, to }));
     }
 
@@ -331,7 +337,7 @@ mod tests {
     fn a_small_difference_does_not_end_the_rest() {
         let next = |other, activity| {
             let shards = table(&[(&[1, 2], 12), (&[1, 2], 40), (&[1, 2], 50), (&[2, 1], other)]);
-            next_move(&nodes(2), &healthy, &Sites::default(), &shards, activity)
+            choose(&nodes(2), &shards, activity)
         };
         assert!(next(85, Activity::Moving).is_some());
         assert_eq!(next(85, Activity::AtRest), None);

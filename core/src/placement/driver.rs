@@ -140,6 +140,7 @@ impl State {
         let handle =
             DriverHandle { author: Author::Other, wake, note, advanced_at, is_leaderless: false };
         self.work.drivers.insert(shard, handle);
+        self.note_change(shard);
         let (last_attempt, learners, log_history, epoch_began, refused) = Default::default();
         let placement = self.placement();
         let driver =
@@ -153,6 +154,7 @@ impl State {
 
     pub(super) fn record_step(&mut self, shard: ShardId, step: PlacementStep) {
         self.update_driver(shard, |driver| driver.note = format!("{shard}: {step}"));
+        self.note_order(shard, &step);
         if let PlacementStep::Transfer { to } = step {
             self.record_transfer_order(shard, to);
         }
@@ -439,6 +441,7 @@ impl Driver {
         {
             return ReconcileResult::Waiting;
         }
+        // The new shard begins on the nodes of its parent, because those have its data.
         let renumber = |m: &Member| Member { replica: self.state().store.allocate_replica(), ..*m };
         let child_members: Vec<Member> = members.iter().map(renumber).collect();
         let replicas = child_members.iter().map(|m| (m.node, m.replica)).collect();

@@ -104,6 +104,8 @@ impl State {
     /// Starts or resumes a merge, including its move: a crash may have kept only the intent.
     pub(super) fn spawn_merge(&mut self, intent: MergeIntent) {
         let MergeIntent { left, right, attempt } = intent;
+        self.note_change(right);
+        self.note_change(left);
         if let (None, Some(layout), Some(moved)) =
             (attempt, self.store.shard(left).map(|it| Layout::of(&it)), self.store.shard(right))
             && !layout.is_reached(&moved.members)
@@ -150,6 +152,7 @@ impl State {
             return self.trace.record(EventKind::MergeCancelled { left, right, why });
         }
         self.reports.leaders.remove(&right);
+        self.work.changes.remove(&right);
         self.work.load.forget(right);
         self.trace.record(EventKind::MergeCompleted { left, right });
     }

@@ -25,7 +25,7 @@
 // store       the durable state: ids, targets, descriptors, replicas to destroy
 // recovery    keeps a ledger on the nodes, and starts from it
 // heartbeats  who leads each shard; `health`, `load`, `large` and `demand` keep further reports
-// view        all of that at one instant, as plain data
+// view        all of that at one instant, as plain data; `changes` does the same for the page
 //
 // And these act:
 //
@@ -37,6 +37,8 @@
 // drain       takes nodes out of service
 
 mod balance;
+#[doc(hidden)]
+pub mod changes;
 mod cold;
 mod demand;
 mod destroy;
@@ -294,6 +296,8 @@ forward! { hidden
     fn must_leave(shard: ShardId, node: NodeId) -> bool;
     fn has_quorum(descriptor: &Descriptor) -> bool;
     fn proposals() -> Vec<String>;
+    fn changes() -> Vec<changes::Change>;
+    fn reason(shard: ShardId) -> Option<changes::Reason>;
     fn usage() -> (usize, usize);
     fn set_node_count(nodes: u16);
     fn is_recovering() -> bool;

@@ -5,6 +5,7 @@ use std::cmp::Reverse;
 use std::sync::Arc;
 
 use super::Layout;
+use super::changes::Reason;
 use super::driver::Author;
 use super::health::{Allowed, NodeState};
 use super::view::{ClusterView, NodeView, ShardView};
@@ -20,6 +21,7 @@ pub(super) struct Repair {
     pub(super) shard: ShardId,
     pub(super) target: Layout,
     pub(super) author: Author,
+    pub(super) reason: Reason,
     /// The replaced node, if it has failed to take its new replica.
     pub(super) failed: Option<NodeId>,
 }
@@ -76,6 +78,7 @@ fn replace(view: &ClusterView, shard: &ShardView, node: NodeId) -> Option<Repair
         shard: shard.descriptor.shard,
         target,
         author: shard.author.unwrap_or(Author::Repair),
+        reason: Reason::Unfit(node, view.state(node)),
         failed,
     })
 }

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use super::balance::{self, Activity, Move};
+use super::changes::Reason;
 use super::cold::{self, SMALL_KEYS_MAX};
 use super::driver::Author;
 use super::health::Evidence;
@@ -36,7 +37,7 @@ enum Proposal {
     Repair(Repair),
     /// The left and the right shard, and the version of the right one.
     Merge(ShardId, ShardId, u64),
-    Balance(Move),
+    Balance((Move, Reason)),
     TakeOver(ShardId, Member),
     /// Releases a drained node, or takes it back.
     Release(NodeId),
@@ -90,37 +91,41 @@ impl State {
     fn start_change(&mut self, proposal: Proposal) {
         match proposal {
             Proposal::Split(wish) => self.start_split(&wish),
-            Proposal::Repair(Repair { shard, target, author, failed }) => {
+            Proposal::Repair(Repair { shard, target, author, reason, failed }) => {
                 failed.into_iter().for_each(|node| self.record(node, Evidence::Failed));
                 self.set_target(shard, target, author);
+                self.note_reason(shard, reason);
             }
             Proposal::Merge(left, right, version) => {
                 self.spawn(self.placement().merge_if_small(left, right, version));
             }
-            Proposal::Balance(chosen) => self.start_move(chosen),
+            Proposal::Balance((chosen, reason)) => self.start_move(chosen, reason),
             Proposal::TakeOver(shard, follower) => self.start_take_over(shard, follower),
             Proposal::Release(node) => self.toggle_release(node),
         }
     }
 
     fn start_split(&mut self, &SplitWish { shard, key, ref cause }: &SplitWish) {
-        match *cause {
+        let reason = match *cause {
             SplitCause::Hot { operations_per_second } => {
                 self.work.load.record_proposal(shard, key);
                 self.trace.record(EventKind::ShardHot { shard, operations_per_second, key });
                 if self.policy.auto_split == AutoSplit::Propose {
                     return;
                 }
+                Reason::Hot { operations_per_second, limit: self.policy.hot_operations_per_second }
             }
             SplitCause::Large { keys } => {
                 self.trace.record(EventKind::ShardLarge { shard, keys, key });
+                Reason::Large { keys, limit: self.shard_keys_max.unwrap_or_default() }
             }
-        }
+        };
         assert!(!self.is_merging(shard), "a merge is decided by the version of {shard}");
         self.request_split(shard, key);
+        self.note_reason(shard, reason);
     }
 
-    fn start_move(&mut self, chosen: Move) {
+    fn start_move(&mut self, chosen: Move, reason: Reason) {
         let (Move::Leader { shard, from, to } | Move::Replica { shard, from, to }) = chosen;
         let Some(known) = self.store.shard(shard) else { return };
         self.record_move(chosen);
@@ -135,6 +140,7 @@ impl State {
         } else {
             self.spawn_transfer(shard, to, false);
         }
+        self.note_reason(shard, reason);
     }
 }
 
@@ -145,8 +151,11 @@ impl Placement {
         // The right shard may have been split meanwhile. A split of the left one would have put a shard between them.
         let is_same = state.store.shard(right).is_some_and(|now| now.epoch.version == version);
         let keys_max = SMALL_KEYS_MAX.min(state.shard_keys_max.unwrap_or(u64::MAX) / 2);
-        if let Some(keys) = keys.ok().filter(|keys| is_same && *keys <= keys_max) {
-            _ = state.request_merge(left, right, keys);
+        if let Some(keys) = keys.ok().filter(|keys| is_same && *keys <= keys_max)
+            && state.request_merge(left, right, keys).is_ok()
+        {
+            let time = state.merge_after.unwrap_or_default();
+            state.note_reason(left, Reason::Cold { keys, limit: keys_max, time });
         }
         // If no merge has started, the delay lets the right shard try its other neighbour.
         state.work.load.restart_cold_time(left);

@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use litemap::LiteMap;
 
+use super::changes::ChangeNotes;
 use super::driver::{Author, DriverHandle};
 use super::health::Health;
 use super::heartbeats::Reports;
@@ -61,6 +62,7 @@ pub(super) struct Work {
     /// The shards that have not reached their target.
     pub(super) drivers: LiteMap<ShardId, DriverHandle>,
     pub(super) merges: Vec<MergeHandle>,
+    pub(super) changes: LiteMap<ShardId, ChangeNotes>,
     tasks: BTreeSet<Task>,
     pub(super) load: LoadTracker,
     pub(super) take_overs: LiteMap<ShardId, TakeOvers>,
@@ -148,6 +150,10 @@ impl State {
                 placement.state().work.tasks.remove(&name);
             });
         }
+    }
+
+    pub(super) fn is_running(&self, task: Task) -> bool {
+        self.work.tasks.contains(&task)
     }
 
     pub(super) fn is_up(&self) -> bool {

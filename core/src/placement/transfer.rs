@@ -51,6 +51,9 @@ impl State {
 
     /// After a restart, a transfer may be ordered already, and one that it has replaced may still be on its way.
     pub(super) fn spawn_transfer(&mut self, shard: ShardId, to: NodeId, mut is_ordered: bool) {
+        if !self.work.drivers.contains_key(&shard) {
+            self.note_change(shard);
+        }
         self.spawn_once(Task::Transfer(shard), async move |placement| {
             let open = || placement.state().open_transfer(shard);
             let mut next = open().or(Some((to, None)));

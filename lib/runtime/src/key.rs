@@ -101,7 +101,7 @@ pub struct Epoch {
 
 impl fmt::Display for Epoch {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}.{}", self.version, self.conf_ver)
+        write!(f, "{} (config {})", self.version, self.conf_ver)
     }
 }
 

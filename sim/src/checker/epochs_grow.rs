@@ -165,13 +165,22 @@ mod tests {
     fn rejects_repeated_lower_and_conflicting_epochs() {
         let mut checker = new_checker();
         checker.accepts(membership(7, 2, &[1, 2, 3], &[9], false));
-        checker.rejects(membership(8, 2, &[1, 2, 3], &[], false), "it went from 1.2 to 1.2");
+        checker.rejects(
+            membership(8, 2, &[1, 2, 3], &[], false),
+            "it went from 1 (config 2) to 1 (config 2)",
+        );
         let mut checker = new_checker();
         checker.accepts(membership(7, 2, &[1, 2, 3], &[9], false));
-        checker.rejects(installed((1, 1, 1), 8, (1, 200), 0), "it went from 1.2 to 1.1");
+        checker.rejects(
+            installed((1, 1, 1), 8, (1, 200), 0),
+            "it went from 1 (config 2) to 1 (config 1)",
+        );
         let mut checker = new_checker();
         checker.accepts(membership(7, 2, &[1, 2, 3], &[9], false));
-        checker.rejects(split(2), "shard_a has two conflicting epochs: 1.2 earlier, and 2.1");
+        checker.rejects(
+            split(2),
+            "shard_a has two conflicting epochs: 1 (config 2) earlier, and 2 (config 1)",
+        );
     }
 
     #[test]

@@ -14,6 +14,7 @@ use super::{Property, PropertyInfo, Topic};
 use crate::options::Options;
 use shardscope_core::event::{Event, EventKind};
 use shardscope_core::id::ShardId;
+use shardscope_core::key::KeyRange;
 use shardscope_core::probe::{Fact, ProofKind};
 use shardscope_core::runtime::Time;
 
@@ -25,12 +26,13 @@ pub(crate) struct Leases {
     unchecked_until: Time,
     /// The newest term in which an entry of the shard was applied, and when that first happened.
     newest: LiteMap<ShardId, (u64, Time)>,
+    contested: Option<KeyRange>,
 }
 
 impl Leases {
     pub(crate) fn new(options: &Options) -> Self {
         let grace_period = Duration::from_millis(2 * options.election_timeout_ms.1);
-        Self { grace_period, unchecked_until: Time::ZERO, newest: LiteMap::new() }
+        Self { grace_period, unchecked_until: Time::ZERO, newest: LiteMap::new(), contested: None }
     }
 }
 
@@ -69,11 +71,16 @@ impl Property for Leases {
         if answered.proof.term >= *term || answered.arrived <= *since {
             return Ok(());
         }
+        self.contested = Some(answered.keys);
         Err(format!(
             "{} on {} answered a read of {} on its lease from term {}, although an entry of term \
              {term} was committed before the read arrived",
             address.replica, address.node, address.shard, answered.proof.term
         ))
+    }
+
+    fn contested_keys(&self) -> Option<KeyRange> {
+        self.contested
     }
 }
 

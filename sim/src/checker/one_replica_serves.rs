@@ -31,6 +31,7 @@ pub(crate) struct OneReplicaServes {
     pieces: BTreeMap<Key, Piece>,
     /// When the leader of each term of a shard first served.
     terms: LiteMap<ShardId, BTreeMap<u64, Time>>,
+    contested: Option<KeyRange>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -137,7 +138,11 @@ impl Property for OneReplicaServes {
         if let Some(range) = answered.range {
             self.record(range, address.shard, answered.version, answered.left);
         }
-        result
+        result.inspect_err(|_| self.contested = Some(answered.keys))
+    }
+
+    fn contested_keys(&self) -> Option<KeyRange> {
+        self.contested
     }
 }
 

@@ -33,7 +33,7 @@ use shardscope_core::event::Origin;
 use shardscope_core::id::{ClientId, NodeId, ReplicaId, ShardId};
 use shardscope_core::key::{Descriptor, Key};
 use shardscope_core::message::{Message, ShardLocation};
-use shardscope_core::network::{Dispatcher, Network};
+use shardscope_core::network::{Dispatcher, Envelope, Network};
 use shardscope_core::node::{Node, NodeOptions, NodeStatus, status};
 use shardscope_core::operation::Operation;
 use shardscope_core::placement::{self, Layout, OperatorRequest, Placement, PlacementDisk};
@@ -189,6 +189,15 @@ impl Cluster {
                 None => self.inject(command),
             },
         }
+    }
+
+    /// Reads a message, unless it has arrived or is lost.
+    pub(crate) fn read_message<T>(
+        &self,
+        id: u64,
+        read: impl FnOnce(&Envelope<Message>) -> Option<T>,
+    ) -> Option<T> {
+        self.wire.in_flight(|mut all| read((&mut all).find(|(it, _)| it.id == id)?.0))
     }
 
     pub(crate) fn has_stuck_snapshot(&self, node: NodeId, shard: ShardId) -> bool {

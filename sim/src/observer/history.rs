@@ -8,7 +8,6 @@ use std::time::Duration;
 use litemap::LiteMap;
 
 use super::figures::PhaseLatencies;
-use super::first_write::FirstWrite;
 use super::ranges::RangeHistory;
 use super::recent_load::{Performance, RecentLoad, ServedOperation, WINDOW};
 use crate::view::{AvailabilityChange, Fault, Interruption, Outage, OutcomeView, PhaseCostView};
@@ -43,7 +42,6 @@ pub struct ClusterHistory {
     pub(super) script_ended: Option<Time>,
     /// For each shard that a split created: its parent, and the log index of the split.
     pub(super) origins: LiteMap<ShardId, (ShardId, u64)>,
-    pub(crate) first_write: FirstWrite,
     /// When `forget_gaps` was last called.
     gaps_since: Time,
 }
@@ -65,7 +63,6 @@ impl ClusterHistory {
             is_in_phase: false,
             script_ended: None,
             origins: LiteMap::new(),
-            first_write: FirstWrite::BeforeSplit,
             gaps_since: Time::ZERO,
         }
     }
@@ -82,7 +79,6 @@ impl ClusterHistory {
             self.load.add(served);
         }
         self.votes.note(event);
-        self.first_write = self.first_write.after(&event.kind);
         match event.kind {
             EventKind::SplitApplied { ref parent, ref child, index, .. } => {
                 self.origins.insert(child.shard, (parent.shard, index));

@@ -6,7 +6,6 @@ mod checker_batch;
 mod cluster_state;
 mod expected_changes;
 mod figures;
-mod first_write;
 mod history;
 mod progress;
 mod quorum;
@@ -28,14 +27,14 @@ use shardscope_core::probe::Fact;
 use shardscope_core::runtime::Owner;
 use shardscope_engine::history::TrafficCounts;
 
-pub(crate) use first_write::FirstWrite;
 pub use history::ClusterHistory;
 pub(crate) use progress::Meters;
 pub use progress::PhaseProgress;
 pub(crate) use quorum::shard_without_quorum;
 pub(crate) use recent_load::Performance;
-pub(crate) use scene::label_of_kind;
 pub use scene::{PendingRequest, SceneDetails};
+pub(crate) use scene::{label_of_kind, label_of_order};
+pub(crate) use view::MISSED_AFTER;
 pub use view::{CheckerSummary, ClientSnapshot, ClusterSnapshot, Narration};
 pub(crate) use writable::is_writable;
 
@@ -133,6 +132,11 @@ impl Observer {
         let traffic = self.traffic.views();
         let snapshot = ClusterSnapshot { traffic, ..snapshot::take(cluster, steps, logs) };
         self.history.view_with(snapshot, narration, awaited, summary, Some(cluster))
+    }
+
+    /// What the page's scene draws besides the view.
+    pub(crate) fn scene_details(&self, cluster: &Cluster) -> SceneDetails {
+        SceneDetails::read(cluster, &self.history, &self.checkers.run().contested_keys())
     }
 
     /// All violations so far.

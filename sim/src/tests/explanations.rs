@@ -52,7 +52,7 @@ fn a_learner_explains_why_it_has_no_vote() {
 
 /// Given a client with a route from before a split, then the answer names both versions.
 #[test]
-fn a_refused_read_names_both_versions() {
+fn a_refused_read_names_its_epoch() {
     let mut simulation = Simulation::new(&Options::seeded(7)).expect("valid");
     let text = "phase 1\nload off\nafter 200 ms split shard_a 101\nwhen placement_reached\n\
                 read 150";
@@ -67,7 +67,7 @@ fn a_refused_read_names_both_versions() {
     }
     let said = said.expect("the read was refused at least once");
     assert!(
-        said.starts_with("The request named version 1 of shard_a, but n1 has another one."),
+        said.starts_with("The request named epoch 1 of shard_a, but n1 has another one."),
         "{said}"
     );
 }

@@ -1,4 +1,4 @@
-//! The messages between nodes, with their times.
+//! The messages of a period, with their times.
 
 use std::time::Duration;
 
@@ -18,10 +18,10 @@ fn each_message_has_a_start_and_an_end() {
     let view = run.message_diagram(now_ns - 30_000_000..=now_ns);
     assert_eq!(view.to_ns - view.from_ns, 30_000_000);
     let sent = || view.messages.iter().filter(|c| c.sent_ns >= view.from_ns);
-    let on_link = |from, to| sent().filter(move |c| (c.from, c.to) == (from, to));
-    assert!(on_link(1, 2).count() > 0, "{:?}", view.messages);
-    assert!(on_link(1, 2).all(|c| c.arrived.is_none()));
-    for message in on_link(1, 3).filter(|c| c.ended_ns.is_some()) {
+    let on_link = |from, to| sent().filter(move |c| (&*c.from, &*c.to) == (from, to));
+    assert!(on_link("n1", "n2").count() > 0, "{:?}", view.messages);
+    assert!(on_link("n1", "n2").all(|c| c.arrived.is_none()));
+    for message in on_link("n1", "n3").filter(|c| c.ended_ns.is_some()) {
         let took = message.ended_ns.expect("it ended") - message.sent_ns;
         assert!((1_000_000..10_000_000).contains(&took), "{took}");
         let causes = run.causes_of(message.arrived.expect("this link loses nothing"));

@@ -134,7 +134,7 @@ fn a_durable_split_order_survives_a_crash_of_placement() {
 fn a_split_during_a_crash_of_placement_is_not_repeated() {
     let mut world = World::idle();
     world.split(A, 101);
-    world.wait_for_message(|m| m.to == "n1" && m.summary.starts_with("Split"));
+    world.wait_for_message(|m| m.to == "n1" && m.summary.starts_with("split"));
     world.crash_placement();
     world.wait_for("shard_b has a leader", leads(B, N1));
     world.advance_ms(600);
@@ -409,7 +409,7 @@ fn lost_duplicated_or_late_orders_do_no_harm() {
     for fault in faults {
         let mut world = World::idle();
         world.move_to(A, &[N4, N5], &[]);
-        for step in ["AddLearner", "AddLearner", "Promote", "Transfer", "Remove", "Destroy"] {
+        for step in ["add", "add", "promote", "hand over", "remove", "destroy"] {
             let order =
                 world.wait_for_message(|m| m.to != "placement" && m.summary.starts_with(step));
             let name = format!("{:?} of {step}", fault(0));

@@ -40,7 +40,7 @@ fn a_new_shard_can_be_split_at_once() {
 fn a_split_order_with_a_stale_epoch_has_no_effect() {
     let mut world = World::idle();
     world.split(A, 101);
-    let late = world.wait_for_message(|m| m.to == "n1" && m.summary.starts_with("Split"));
+    let late = world.wait_for_message(|m| m.to == "n1" && m.summary.starts_with("split"));
     world.submit(Command::DelayMessage { id: late.id, by_ns: 3_000_000_000 });
     world.settle();
     let start = world.event_count();
@@ -229,7 +229,7 @@ fn a_split_order_is_sent_to_the_new_leader() {
     let mut world = World::idle();
     let start = world.event_count();
     world.split(A, 101);
-    let order = world.wait_for_message(|m| m.to == "n1" && m.summary.starts_with("Split"));
+    let order = world.wait_for_message(|m| m.to == "n1" && m.summary.starts_with("split"));
     world.submit(Command::DelayMessage { id: order.id, by_ns: 3_000_000_000 });
     world.elect(A, N2);
     world.settle();

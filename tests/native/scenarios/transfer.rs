@@ -205,7 +205,7 @@ fn a_leader_that_hands_over_during_its_check_blames_no_healthy_target() {
 fn a_transfer_to_a_replica_that_was_removed_is_refused() {
     let mut world = World::idle();
     world.submit(transfer_to(N2));
-    let order = world.wait_for_message(|m| m.to == "n1" && m.summary.starts_with("Transfer"));
+    let order = world.wait_for_message(|m| m.to == "n1" && m.summary.starts_with("hand over"));
     world.submit(Command::DelayMessage { id: order.id, by_ns: 800_000_000 });
     let start = world.event_count();
     world.move_to(A, &[N1, N3], &[]);

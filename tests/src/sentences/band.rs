@@ -10,7 +10,7 @@ use super::ledger::Ledger;
 pub(crate) fn fault(commentary: &Commentary, ledger: &Ledger) -> Option<String> {
     let headline = commentary.steps.last()?;
     let focus = headline.focus.as_ref()?;
-    let (log, band) = (focus.log.as_ref()?, focus.quorums.first()?);
+    let (log, band) = (focus.logs.first()?, focus.quorums.first()?);
     let is_reached = focus.quorums.iter().all(|it| it.counted.len() >= it.needed);
     let says_majority = is_reached && !band.is_replaced && !band.is_of_old_term;
     let is_working = |node: &u16| {

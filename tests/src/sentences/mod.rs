@@ -10,7 +10,8 @@
 //!
 //! `steps` checks the narrator's sentences, including those of all built-in scenarios. For as long as one is the
 //! headline, `band` checks the quorum that is drawn with it, `figures` the throughput and latency that it compares, and
-//! `ending` the conclusion of the four phases.
+//! `ending` the conclusion of the four phases. `routes` has the rules for the steps about clients' hops and outdated
+//! replicas, and `maps` checks what the stage marks as outdated, and placement's plan.
 //!
 //! It does not check:
 //!
@@ -36,8 +37,10 @@ mod ending;
 mod figures;
 mod filmed;
 mod ledger;
+mod maps;
 mod oracle;
 mod outages;
+mod routes;
 mod steps;
 
 use shardscope_engine::cluster::SimulatedCluster as _;

@@ -12,7 +12,7 @@ use std::time::Duration;
 use shardscope_engine::cluster::SimulatedCluster as _;
 use shardscope_runtime::time_text::span;
 use shardscope_sim::view::{
-    Availability, CaptionView, LogEntryKind, ReplicaView, RoleView, ShardView, View,
+    Availability, CaptionView, LogEntryKind, ReplicaView, RoleView, RouteView, ShardView, View,
 };
 use shardscope_sim::{
     Answer, Change, Command, Commentary, Endpoint, EntryKind, Event, EventKind, MessageKind,
@@ -20,7 +20,7 @@ use shardscope_sim::{
 };
 
 use super::ledger::Ledger;
-use super::{SentenceCheck, band, ending, figures};
+use super::{SentenceCheck, band, ending, figures, maps};
 
 /// The page has room for three lines, so that the button below never moves.
 const SENTENCE_MAX: usize = 75;
@@ -52,7 +52,10 @@ pub struct StepChecker {
     pub comparisons: u64,
     /// How often the conclusion of the four phases was checked.
     pub endings: u64,
+    /// How many outdated maps and replicas, tombstones and plans were checked.
+    pub marks: u64,
     ids: BTreeSet<String>,
+    maps: maps::MapChecker,
     ledger: Ledger,
     events: Vec<Event>,
 }
@@ -68,6 +71,7 @@ impl StepChecker {
             let stop = session.advance(SeekTarget::Time(end_ns), stops, || true);
             trace.for_each_since(seen, |event| {
                 self.ledger.note(event);
+                self.maps.note(event);
                 self.events.push(event.clone());
             });
             self.look(session);
@@ -91,6 +95,11 @@ impl StepChecker {
         let commentary = Simulation::commentary(session);
         self.check_headline(&commentary, session.run().simulation());
         self.check_ending(&commentary, session.run().simulation());
+        let run = session.run().simulation();
+        match self.maps.check(run, &self.ledger) {
+            Ok(marks) => self.marks += marks,
+            Err(why) => self.check.failures.push(format!("{}: {why}", run.time())),
+        }
         let steps = commentary.steps;
         for step in steps.iter().filter(|step| !step.topic.is_empty()) {
             if !self.ids.insert(step.caption.id.clone()) {
@@ -186,28 +195,30 @@ impl StepChecker {
                 .or_else(|| claim.of_change(shard?))
                 .or_else(|| claim.of_request(shard?))
         };
-        claim.of_cluster(shard).or_else(|| claim.of_clients()).or_else(of_shard).unwrap_or(false)
+        let of_routes = || claim.of_hop(step.shard).or_else(|| claim.of_catch_up(step.shard?));
+        let verdict = claim.of_cluster(shard).or_else(|| claim.of_clients());
+        verdict.or_else(of_routes).or_else(of_shard).unwrap_or(false)
     }
 }
 
 /// A sentence, and the run at its moment. The methods `of_…` return `None` for topics that they have no rule for.
-struct Claim<'a> {
-    topic: &'a str,
-    text: &'a str,
-    nodes: Vec<u16>,
-    numbers: Vec<u64>,
+pub(super) struct Claim<'a> {
+    pub(super) topic: &'a str,
+    pub(super) text: &'a str,
+    pub(super) nodes: Vec<u16>,
+    pub(super) numbers: Vec<u64>,
     checker: &'a StepChecker,
     run: &'a Simulation,
-    view: &'a View,
+    pub(super) view: &'a View,
 }
 
 impl Claim<'_> {
     /// The events so far, newest first.
-    fn events(&self) -> impl Iterator<Item = &EventKind> {
+    pub(super) fn events(&self) -> impl Iterator<Item = &EventKind> {
         self.checker.events.iter().rev().map(|event| &event.kind)
     }
 
-    fn events_now(&self) -> impl Iterator<Item = &EventKind> {
+    pub(super) fn events_now(&self) -> impl Iterator<Item = &EventKind> {
         let all = self.checker.events.iter().rev();
         all.take_while(|event| event.time == self.run.time()).map(|event| &event.kind)
     }
@@ -229,7 +240,7 @@ impl Claim<'_> {
         self.run.log().commands().iter().any(|timed| matches(&timed.command))
     }
 
-    fn replica(&self, shard: u64, node: u16) -> Option<&ReplicaView> {
+    pub(super) fn replica(&self, shard: u64, node: u16) -> Option<&ReplicaView> {
         let mut live = self.view.replicas.iter().filter(|r| r.role != RoleView::Tombstone);
         live.find(|r| (r.shard, r.node) == (shard, node))
     }
@@ -289,12 +300,23 @@ impl Claim<'_> {
                 view.nodes.iter().all(|it| (it.clock_offset_ns > lease_ns) == nodes.contains(&it.id))
             }
             "compacted" => self.happens("snapshot_taken"),
-            "is-hot" => self.happens("shard_hot"),
+            "is-hot" => self.events_now().any(|event| {
+                matches!(*event, EventKind::ShardHot { operations_per_second: rate, .. } if numbers[0] == u64::from(rate))
+                    && numbers[0] >= numbers[1]
+            }),
+            "is-large" => self.events_now().any(|event| {
+                matches!(*event, EventKind::ShardLarge { keys, .. } if *numbers == [keys, self.run.options().shard_keys_max])
+            }),
+            "placement-down" | "placement-back" => {
+                let name = if self.text.contains("pauses") { "placement_crashed" } else { "placement_restarted" };
+                self.happens(name) && self.run.scene_details().plan.is_some()
+            }
             "woke" => self.happens("replica_woke"),
             "slept" => self.happens("replica_slept"),
             "balancing" => self.events_now().any(|event| {
                 matches!(event, EventKind::BalanceMoves { from, to, replica, .. }
-                    if *nodes == [from.0, to.0] && *replica == self.text.contains("a replica"))
+                    if *nodes == [from.0, to.0] && *replica == self.text.contains("A replica"))
+                    && numbers[0] > numbers[1]
             }),
             "merge-start" => self.happens("merge_started"),
             "merge-propose" => self.happens("merge_proposed"),
@@ -366,7 +388,12 @@ impl Claim<'_> {
                 // A view has only the first few clients.
                 let shown = view.clients.iter().find(|it| it.id == numbers[0]);
                 let is_repair = |it: &EventKind| matches!(it, EventKind::RouteRepaired { client, .. } if client.0 == numbers[0]);
-                self.events_now().any(is_repair) && shown.is_none_or(|it| !it.last_error.is_empty())
+                let (key, _) = self.request_of(numbers[0])?;
+                let has_key =
+                    |it: &RouteView| self.names(it.shard) && (it.first..=it.last).contains(&key);
+                self.events_now().any(is_repair)
+                    && shown
+                        .is_none_or(|it| !it.last_error.is_empty() && it.routes.iter().any(has_key))
             }
             "ending" if text.starts_with("Throughput") => {
                 numbers[1] == view.shards.iter().map(|it| u64::from(it.ops_per_second)).sum::<u64>()

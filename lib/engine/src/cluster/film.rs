@@ -11,9 +11,9 @@ use std::time::Duration;
 use serde::Serialize;
 use serde_json::{Value, json};
 
-use super::message_history::SentMessages;
+use super::message_history::{SentMessages, has_client};
 use super::{RunLog, SimulatedCluster};
-use crate::event::Event;
+use crate::event::{Event, EventKind};
 use crate::history::OutageHistory;
 use crate::moment::Moment;
 use crate::runtime::{Time, nanos};
@@ -125,7 +125,10 @@ impl Film {
     pub fn follow(&mut self, run: &impl Filmed) {
         let mut majors = Vec::new();
         run.log().trace().for_each_since(self.seen, |event| {
-            self.new.messages.extend(self.messages.note(event));
+            // The frames have the messages of clients.
+            if !matches!(event.kind, EventKind::MessageSent { from, to, .. } if has_client([from, to])) {
+                self.new.messages.extend(self.messages.note(event));
+            }
             if event.kind.is_major() {
                 majors.push((run.describe(event), Milestone::of(event)));
             }

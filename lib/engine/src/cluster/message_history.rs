@@ -1,4 +1,4 @@
-//! The messages between nodes in a period, as a space-time diagram shows them: sender, receiver,
+//! The messages of a period, as a space-time diagram shows them: sender, receiver,
 //! and both times.
 
 use std::ops::RangeInclusive;
@@ -14,10 +14,10 @@ use crate::view::{EventView, MessageDiagram, SentMessageView};
 /// Maximum number of messages and events in one diagram. The latest ones are kept.
 const MESSAGES_MAX: usize = 600;
 const EVENTS_MAX: usize = 300;
-/// More messages than this cannot be told apart in a diagram, so heartbeats, appends and read index requests are hidden.
+/// More messages than this cannot be told apart in a diagram, so routine ones are hidden.
 const UNFOLDED_MAX: usize = 300;
 
-/// The messages between nodes, in the order in which they were sent.
+/// The messages, in the order in which they were sent.
 #[derive(Default)]
 pub(crate) struct SentMessages {
     pub(crate) list: Vec<SentMessageView>,
@@ -31,23 +31,22 @@ impl SentMessages {
         let time_ns = event.time.as_nanos();
         let last = self.list.len();
         match event.kind {
-            EventKind::MessageSent {
-                id,
-                kind,
-                reply,
-                shard,
-                from: Endpoint::Node(from),
-                to: Endpoint::Node(to),
-                ..
-            } => {
+            EventKind::MessageSent { id, kind, reply, shard, from, to, .. } => {
+                let is_routine = match kind {
+                    // A node's heartbeat is neither an order nor a lookup.
+                    MessageKind::Placement => shard.is_none() && !has_client([from, to]),
+                    MessageKind::Append | MessageKind::Heartbeat | MessageKind::ReadIndex => true,
+                    _ => has_client([from, to]),
+                };
                 self.in_flight.insert(id, last);
                 self.list.push(SentMessageView {
                     seq: event.seq,
                     kind,
                     reply,
                     shard: shard.map(|shard| shard.0),
-                    from: from.0,
-                    to: to.0,
+                    from: from.to_string(),
+                    to: to.to_string(),
+                    is_routine,
                     sent_ns: time_ns,
                     ended_ns: None,
                     arrived: None,
@@ -87,12 +86,7 @@ impl RunLog {
         messages.retain(|message| overlaps(period, message.sent_ns, message.ended_ns));
         let all = messages.len();
         if all > UNFOLDED_MAX {
-            messages.retain(|message| {
-                !matches!(
-                    message.kind,
-                    MessageKind::Append | MessageKind::Heartbeat | MessageKind::ReadIndex
-                )
-            });
+            messages.retain(|message| !message.is_routine);
         }
         let folded = all - messages.len();
         let dropped = messages.drain(..messages.len().saturating_sub(MESSAGES_MAX)).next_back();
@@ -109,6 +103,10 @@ impl RunLog {
         let (from_ns, to_ns) = (*period.start(), *period.end());
         MessageDiagram { from_ns, to_ns, messages, events, folded, complete_from_ns, activities }
     }
+}
+
+pub(super) fn has_client(ends: [Endpoint; 2]) -> bool {
+    ends.iter().any(|it| matches!(it, Endpoint::Client(_)))
 }
 
 fn overlaps(period: &RangeInclusive<u64>, from_ns: u64, to_ns: Option<u64>) -> bool {

@@ -1,6 +1,7 @@
 //! Faults: what can fail, and one row for each kind with its events, effects, sentences and buttons.
 //!
-//! Checkers, causes and the page ask for the [`Effect`] of a fault, so they need no change for a new kind.
+//! Checkers, causes and the page ask for the [`Effect`] of a fault, so they need no change for a new kind. An
+//! effect has no size: a fault that slows flushes must also record `DiskSlowed`, from which the checkers learn how much.
 
 mod active;
 mod commands;
@@ -90,7 +91,7 @@ faults! {
         name: "paused",
         active: format!("**{node}** is paused"),
         over: format!("**{node}** is back"),
-        inject: button(C::Pause { node }, "Freeze", "Stop the node, but keep its memory"),
+        inject: button(C::Pause { node }, "Suspend", "Pause the node: it stops, but keeps its memory"),
         repair: button(C::Resume { node }, "Resume", "Resume it where it stopped"),
         remedy: Some(format!("Resume {node}")),
     }
@@ -215,8 +216,8 @@ faults! {
         name: "placement down",
         active: "**Placement** is down: no shard is split or moved until it is back".into(),
         over: "**Placement** is back".into(),
-        inject: button(C::CrashPlacement, "Crash placement", "Stop placement at once"),
-        repair: button(C::RestartPlacement, "Restart placement", "Start placement again from its disk and the reports of the nodes"),
+        inject: button(C::CrashPlacement, "Crash", "Stop placement at once"),
+        repair: button(C::RestartPlacement, "Restart", "Start placement again from its disk and the reports of the nodes"),
         remedy: Some("Restart placement".into()),
     }
     Apply { node, shard } {

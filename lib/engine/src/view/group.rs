@@ -54,10 +54,26 @@ pub struct ReplicaView {
     pub progress: Vec<ProgressView>,
     /// Whether it is waiting for another replica on its node to apply the split that gives it its data.
     pub awaits_split: bool,
+    /// The change of its shard that it does not know of.
+    #[serde(default)]
+    pub missed: Option<MissedChange>,
     /// Whether a command stops it from applying entries.
     pub apply_held: bool,
     /// Whether it sleeps because its shard is idle.
     pub sleeps: bool,
+}
+
+/// A change that makes a replica outdated.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "types", derive(ts_rs::TS))]
+#[serde(rename_all = "snake_case")]
+pub enum MissedChange {
+    /// It still has keys that belong to another shard.
+    Split,
+    /// It lacks keys that its shard has absorbed.
+    Merge,
+    /// It is no longer a member.
+    Removal,
 }
 
 /// The part of a replica's view that does not depend on other replicas.
@@ -115,6 +131,7 @@ impl ReplicaView {
             votes_heard: Vec::new(),
             progress: Vec::new(),
             awaits_split: false,
+            missed: None,
             apply_held: false,
             sleeps: false,
         }

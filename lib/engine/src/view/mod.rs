@@ -84,6 +84,9 @@ pub struct View {
     pub logs: Vec<LogView>,
     /// Shards × nodes, as the placement table shows them.
     pub placement: Vec<PlacementRow>,
+    /// What placement would answer to a lookup, by range. Empty if the source does not know that.
+    #[serde(default)]
+    pub placement_map: Vec<RouteView>,
     /// What placement is doing or waiting for, in a sentence; empty if it has no work.
     pub placement_note: String,
     /// Whether placement is down.
@@ -336,7 +339,7 @@ pub struct ClientView {
     pub attempts: u32,
     /// Why its last attempt failed, in a sentence; empty if no attempt has failed.
     pub last_error: String,
-    /// The last update of its routing cache, such as `shard_a version 1 → 2`; empty before the
+    /// The last update of its routing cache, such as `shard_a epoch 1 → 2`; empty before the
     /// first one.
     pub last_route_update: String,
     /// Time since that update.
@@ -353,7 +356,7 @@ pub struct ClientView {
     pub unknown: u64,
 }
 
-/// One entry of a client's routing cache.
+/// One range in a client's routing cache, or in placement's map.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "types", derive(ts_rs::TS), ts(rename = "Route"))]
 #[serde(rename_all = "camelCase")]
@@ -366,10 +369,13 @@ pub struct RouteView {
     pub last: u64,
     /// Epoch version.
     pub version: u64,
-    /// The leader, as far as the client knows.
+    /// The leader, as far as the map's owner knows.
     pub leader: Option<u16>,
     /// Whether the entry is out of date: the shard has a newer version or another leader.
     pub stale: bool,
+    /// The first and last keys of the parts that another shard has, or that the named node no longer serves.
+    #[serde(default)]
+    pub outdated: Vec<(u64, u64)>,
 }
 
 /// One row of the placement table.

@@ -102,7 +102,7 @@ pub struct MessageDiagram {
     pub messages: Vec<SentMessageView>,
     /// The major events, in order.
     pub events: Vec<EventView>,
-    /// How many heartbeats, entries and confirmations of reads are left out, because there are too many.
+    /// How many routine messages are left out, because there are too many.
     pub folded: usize,
     /// Before this time, other messages are missing too.
     pub complete_from_ns: u64,
@@ -140,7 +140,7 @@ pub enum ActivityKind {
     Snapshot,
 }
 
-/// A message from one node to another.
+/// A message between nodes, clients and placement.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "types", derive(ts_rs::TS), ts(rename = "SentMessage"))]
 #[serde(rename_all = "camelCase")]
@@ -153,10 +153,14 @@ pub struct SentMessageView {
     pub reply: bool,
     /// The shard that it is about.
     pub shard: Option<u64>,
-    /// The sender.
-    pub from: u16,
+    /// The sender: `n1`, `c1` or `placement`.
+    #[cfg_attr(feature = "types", ts(type = "Message['from']"))]
+    pub from: String,
     /// The receiver.
-    pub to: u16,
+    #[cfg_attr(feature = "types", ts(type = "Message['to']"))]
+    pub to: String,
+    /// Whether there are many like it: heartbeats, entries, and the requests of clients.
+    pub is_routine: bool,
     /// When it was sent.
     pub sent_ns: u64,
     /// When it was delivered or lost; `None` while it is in flight.

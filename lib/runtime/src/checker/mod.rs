@@ -29,6 +29,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::event::{Event, EventKind};
 use crate::id::ClientId;
+use crate::key::KeyRange;
 use crate::probe::{Config, Fact, Probe, RowFact, Timed};
 use crate::trace::Trace;
 
@@ -212,6 +213,11 @@ pub trait Property {
     fn operations(&self) -> Vec<(ClientId, u64)> {
         Vec::new()
     }
+
+    /// The keys that a replica has last served although another one had taken them over.
+    fn contested_keys(&self) -> Option<KeyRange> {
+        None
+    }
 }
 
 /// Runs a set of properties and collects their violations. The default has no properties.
@@ -323,6 +329,11 @@ impl Checkers {
     /// The number of repeated violations that were not kept.
     pub fn omitted_violations(&self) -> u64 {
         self.violations.omitted
+    }
+
+    /// The keys that two replicas have served.
+    pub fn contested_keys(&self) -> Vec<KeyRange> {
+        self.properties.iter().filter_map(|(property, _)| property.contested_keys()).collect()
     }
 
     /// Each property's id and name, with its number of comparisons.

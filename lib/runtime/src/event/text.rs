@@ -49,7 +49,7 @@ fn world(event: &EventKind, f: &mut Formatter<'_>) -> Option<fmt::Result> {
             write!(
                 f,
                 "the process of {node} ended{}",
-                if *may_be_frozen { " or froze" } else { "" }
+                if *may_be_frozen { " or was paused" } else { "" }
             )
         }
         E::HotSpotMoves { shard, operations_per_second } => write!(
@@ -163,10 +163,10 @@ fn merge(event: &EventKind, f: &mut Formatter<'_>) -> Option<fmt::Result> {
             write!(f, "{left} absorbed {right} on {node}: {left} {}", merged.range)
         }
         E::ShardFenced { node, descriptor: d, .. } => {
-            write!(f, "{node} fenced {} against the merge: version {}", d.shard, d.epoch.version)
+            write!(f, "{node} fenced {} against the merge: epoch {}", d.shard, d.epoch.version)
         }
         E::ShardThawed { node, descriptor: d, .. } => {
-            write!(f, "{node} thawed {}: version {}", d.shard, d.epoch.version)
+            write!(f, "{node} thawed {}: epoch {}", d.shard, d.epoch.version)
         }
         _ => return None,
     })
@@ -248,13 +248,13 @@ fn message(event: &EventKind, f: &mut Formatter<'_>) -> Option<fmt::Result> {
             write!(f, "{client} {} {key}: {outcome:?} after {attempts} attempts", operation.verb())
         }
         E::RouteRepaired { client, shard, from: 0, to } => {
-            write!(f, "{client} found a route to {shard}: version {to}")
+            write!(f, "{client} found a route to {shard}: epoch {to}")
         }
         E::RouteRepaired { client, shard, from, to } if from == to => {
             write!(f, "{client} learned the new members or leader of {shard}")
         }
         E::RouteRepaired { client, shard, from, to } => {
-            write!(f, "{client} updated its route to {shard}: version {from} → {to}")
+            write!(f, "{client} updated its route to {shard}: epoch {from} → {to}")
         }
         _ => return None,
     })

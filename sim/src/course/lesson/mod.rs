@@ -166,6 +166,13 @@ impl Lesson {
         text.trim_start_matches('\u{feff}').split(['\n', '\r']).map(str::trim_start).any(is_fence)
     }
 
+    /// Whether a run splits or merges a shard, or crashes placement.
+    pub(crate) fn is_about_shards(&self) -> bool {
+        self.runs.iter().flat_map(|run| &run.commands).any(|it| {
+            matches!(it, Command::Split { .. } | Command::Merge { .. } | Command::CrashPlacement)
+        })
+    }
+
     /// The goal that follows a section.
     pub(crate) fn goal_of(&self, section: &Section) -> Option<&Goal> {
         self.runs[section.run].goal.as_ref().filter(|_| section.has_goal)

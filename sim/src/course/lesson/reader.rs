@@ -15,7 +15,7 @@ use crate::script::{Script, ScriptFile};
 use shardscope_core::id::ClientId;
 
 /// The parts of the stage that `hide` can name.
-const PARTS: [&str; 5] = ["roles", "log", "terms", "variables", "fields"];
+const PARTS: [&str; 6] = ["roles", "log", "terms", "variables", "fields", "placement"];
 /// The page plays each run before it shows a lesson.
 const RUNS_MAX: usize = 20;
 
@@ -421,9 +421,11 @@ fn picture(name: &str) -> Result<Option<Subject>, String> {
     let all = [
         ("plain", Some(Subject::Load)),
         ("log", Some(Subject::Log(first))),
+        ("logs", Some(Subject::Logs(first, second))),
+        ("majority", Some(Subject::Majority)),
         ("voters", Some(Subject::Voters(first))),
         ("ranges", Some(Subject::Ranges(first, second))),
-        ("routes", Some(Subject::Routes(ClientId(1), 1))),
+        ("routes", Some(Subject::Routes(ClientId(1)))),
         ("same", None),
     ];
     choose(name, &all)

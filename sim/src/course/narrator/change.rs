@@ -16,6 +16,7 @@ use crate::observer::ClusterHistory;
 use shardscope_core::event::{EventKind, PlacementStep};
 use shardscope_core::id::{NodeId, ShardId};
 use shardscope_core::placement::RequestResult;
+use shardscope_core::placement::changes::{Goal, Reason};
 use shardscope_core::runtime::Time;
 
 /// A change counts as stuck if nothing was told for this long. An election takes less time between its steps.
@@ -85,10 +86,13 @@ impl Changes {
     }
 
     pub(super) fn note(&mut self, event: &EventKind, cluster: &Cluster) -> Option<Step> {
-        let setback = self.setback_of(event, cluster);
+        let setback = event
+            .shard()
+            .zip(self.setback_of(event, cluster))
+            .or_else(|| Self::interruption_of(event, cluster));
         let opening = self.follow_placement(event, cluster);
         let step = self.followed.as_mut().and_then(|followed| followed.note(event, cluster));
-        let Some(setback) = setback.and_then(|it| Some((event.shard()?, it))) else {
+        let Some(setback) = setback else {
             return opening.or(step);
         };
         self.followed.take_if(|followed| followed.is_ended_by(setback.0, &setback.1));
@@ -154,6 +158,13 @@ impl Changes {
             EventKind::SplitProposed { shard, .. } => {
                 self.follow(shard, Change::Split(Split::default()));
             }
+            // Placement may only propose the split of a hot shard.
+            EventKind::ShardHot { shard, .. } | EventKind::ShardLarge { shard, .. }
+                if !cluster.is_reconciled(shard) =>
+            {
+                self.follow(shard, Change::Split(Split::default()));
+                return Some(Step::Overloaded(shard, cluster.placement.reason(shard)?));
+            }
             EventKind::TransferStarted { shard, to, .. } if self.followed.is_none() => {
                 self.follow(shard, Change::Transfer { to });
             }
@@ -166,11 +177,27 @@ impl Changes {
                     false => Change::Transfer { to },
                 };
                 self.follow(shard, change);
-                return Some(Step::Move(shard, MoveStep::Balancing { from, to, is_replica }));
+                let reason = cluster.placement.reason(shard)?;
+                return Some(Step::Move(
+                    shard,
+                    MoveStep::Balancing { from, to, is_replica, reason },
+                ));
             }
             _ => {}
         }
         None
+    }
+
+    /// Placement's crash or restart, if its disk has an unfinished change.
+    fn interruption_of(event: &EventKind, cluster: &Cluster) -> Option<(ShardId, Setback)> {
+        let setback = match event {
+            EventKind::PlacementCrashed { .. } => Setback::PlacementDown,
+            EventKind::PlacementRestarted {} => Setback::PlacementBack,
+            _ => return None,
+        };
+        let mut changes = cluster.placement.changes().into_iter();
+        let change = changes.find(|it| matches!(it.goal, Goal::Move(_) | Goal::Split(_)))?;
+        Some((change.known.descriptor.shard, setback))
     }
 
     fn setback_of(&mut self, event: &EventKind, cluster: &Cluster) -> Option<Setback> {
@@ -195,7 +222,10 @@ impl Changes {
                     self.follow(shard, Change::Move(relocation));
                 }
                 let lost = lost?;
-                Setback::Replacing { lost, state: cluster.placement.node_state(lost), spare: node }
+                Setback::Replacing {
+                    reason: Reason::Unfit(lost, cluster.placement.node_state(lost)),
+                    spare: node,
+                }
             }
             EventKind::PlacementStep { step: PlacementStep::RollBack { node, .. }, .. } => {
                 Setback::LearnerGivenUp(node)
@@ -216,7 +246,7 @@ impl Followed {
         let shard = self.shard;
         let step = match (&mut self.change, event) {
             (Change::Split(split), _) => {
-                split.note(shard, event).map(|(cut, step)| Step::Split(cut, step))?
+                split.note(shard, event, Some(cluster)).map(|(cut, step)| Step::Split(cut, step))?
             }
             (Change::Merge(merge), _) => merge.note(shard, event)?,
             _ if event.shard() != Some(shard) => return None,

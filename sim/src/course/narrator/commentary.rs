@@ -6,7 +6,7 @@ use super::wording::Sentence;
 use super::{Narrator, Part, Reading, SplitEntry, ToldStep};
 use crate::cluster::Cluster;
 use crate::course::deviation::Deviation;
-use crate::course::stage::{ClientHistory, Focus, Subject};
+use crate::course::stage::{ClientHistory, Focus, OpenRequest, Subject};
 use crate::course::topic::Topic;
 use crate::view::{Availability, CaptionView, Obstacle, Statement, Trouble, View};
 use shardscope_core::id::{NodeId, ShardId};
@@ -40,6 +40,10 @@ pub struct Commentary {
     pub holds_timers: bool,
     /// The requests of a lesson or of commands, unless the run has a load.
     pub client: Option<ClientHistory>,
+    /// The latest attempts of the requests that commands have given to clients.
+    pub attempts: Vec<OpenRequest>,
+    /// Whether the run belongs to a lesson in which shards change.
+    pub is_about_shards: bool,
 }
 
 /// Which run of a lesson this is.
@@ -65,6 +69,7 @@ pub(crate) struct Context {
     /// The run of a lesson that has an article.
     pub(crate) lesson_run: Option<usize>,
     pub(crate) rule_off: Option<String>,
+    pub(crate) is_about_shards: bool,
     /// Finds the lesson that explains a topic.
     pub(crate) lesson_about: fn(Topic) -> Option<(&'static str, &'static str)>,
 }
@@ -98,6 +103,8 @@ pub struct StepCaption {
     pub shard: Option<u64>,
     /// The nodes that it is about; empty for all.
     pub nodes: Vec<u16>,
+    /// The client whose map it is about.
+    pub client: Option<u64>,
     /// When its picture is clearest, such as while its message travels; `None` until that is known.
     pub holds_ns: Option<u64>,
     /// Whether playback stops at that moment, because the reader may want to act.
@@ -156,8 +163,10 @@ impl Narrator {
             let entries = told.map_or(&[][..], |told| &told.sentence.entries);
             let call = told.and_then(|told| told.call.as_ref());
             let subject = told.map_or_else(|| subject_of(&line.caption, view), ToldStep::subject);
+            // A person who runs the cluster by hand always wants to see what is committed.
+            let has_band = subject.counts_voters() || !self.is_in_lesson();
             (line.caption.shown_ns == headline_ns)
-                .then(|| subject.focus(entries, call, past, cluster, view))?
+                .then(|| subject.focus(entries, (call, has_band), past, cluster, view))?
         };
         let finish = |line: Line| {
             let sentence = line.told.as_ref().map(|it| &it.sentence);
@@ -173,7 +182,7 @@ impl Narrator {
             holds_timers,
             has_headline,
             is_narrated,
-            owes_answer: self.owes_answer(),
+            owes_answer: self.owes_answer(cluster),
             split_entry: self.changes.split_entry.clone(),
             awaited_node: context.phase.awaited_node.map(|node| node.0),
             lesson: context.lesson_run.map(|run| LessonView {
@@ -182,6 +191,8 @@ impl Narrator {
                 is_turn: self.turn.is_some(),
             }),
             rule_off: context.rule_off.clone(),
+            is_about_shards: context.is_about_shards,
+            attempts: self.requests.opened(),
             client: requests
                 .filter(|it| past.is_some() || !it.is_empty())
                 .map(|it| ClientHistory::of(&it, view)),
@@ -207,6 +218,7 @@ impl Line {
             is_listed: told.is_none_or(|told| told.part != Part::Unlisted),
             shard: sentence.and_then(|it| it.shard).map(|shard| shard.0),
             nodes: sentence.iter().flat_map(|it| it.nodes.iter()).map(|it| it.0).collect(),
+            client: sentence.and_then(|it| it.client).map(|it| it.0),
             holds_ns: told.map_or(self.caption.shown_ns, |told| told.holds_at.map(Time::as_nanos)),
             awaits_reader: false,
             election_hint: sentence.map_or("", |it| it.election_hint),

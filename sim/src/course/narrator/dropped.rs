@@ -57,8 +57,7 @@ impl DroppedMessages {
 }
 
 fn read(id: u64, cluster: &Cluster) -> Option<(Flight, Option<u64>)> {
-    cluster.wire.in_flight(|mut messages| {
-        let (message, _) = (&mut messages).find(|(it, _)| it.id == id)?;
+    cluster.read_message(id, |message| {
         let Envelope {
             from: Endpoint::Node(from), to: Endpoint::Node(to), shard: Some(shard), ..
         } = *message

@@ -12,6 +12,8 @@ mod drain;
 mod dropped;
 mod election;
 mod headline;
+mod hops;
+mod latecomers;
 mod merge;
 mod nodes;
 mod outline;
@@ -34,7 +36,6 @@ use crate::course::run_history::{Meaning, RunHistory};
 use crate::course::stage::{Call, Exchange, Past, Subject, Which};
 use crate::course::topic::Topic;
 use crate::observer::ClusterHistory;
-use crate::phase::PhasePlan;
 use crate::view::{CaptionView, View};
 pub use commentary::{Commentary, LessonView};
 pub(crate) use commentary::{Context, PhaseState};
@@ -77,6 +78,7 @@ pub(crate) struct Narrator {
     takeovers: takeover::Takeovers,
     changes: change::Changes,
     drain: drain::Drain,
+    latecomers: latecomers::Latecomers,
     requests: requests::Requests,
     dropped: dropped::DroppedMessages,
     /// `Some` if the stage shows every entry and message: in a lesson, with given logs, or once the timers were held.
@@ -140,6 +142,11 @@ impl Narrator {
 
     pub(crate) fn last_told_event(&self) -> u64 {
         self.last_told_event
+    }
+
+    /// Whether the clients have met the split of phase 2. That depends only on the events, and not on what was told.
+    pub(crate) fn has_followed_split(&self) -> bool {
+        self.phases.split.is_over
     }
 
     /// The captions of the phases or of the scenario so far.
@@ -215,6 +222,7 @@ impl Narrator {
             self.last_repair = cluster.runtime.now();
             self.changes.expect_progress();
             self.requests.expect_answer(self.last_repair);
+            self.latecomers.expect_return(self.last_repair);
         }
         let step = self.changes.note_command(command, cluster);
         let step = step.or_else(|| self.requests.note_command(command, cluster));
@@ -249,9 +257,8 @@ impl Narrator {
                 past.calls.note(&event.kind, cluster);
             }
         }
-        let will_delete = |node| relocation::will_delete(node, PhasePlan::CHILD, cluster);
         if cluster.options.supports_phases()
-            && let Some((phase, step)) = self.phases.note(&event.kind, &will_delete)
+            && let Some((phase, step)) = self.phases.note(&event.kind, Some(cluster))
         {
             match step {
                 PhaseStep::End { .. } => self.phase_end = Some(step),
@@ -278,15 +285,25 @@ impl Narrator {
         self.offer(step, cluster);
         let step = self.drain.note(&event.kind);
         self.offer(step, cluster);
-        let step = self.requests.note(event, meaning.stale_read, cluster);
+        let step = self.latecomers.note(event, cluster);
         self.offer(step, cluster);
+        let step = self.requests.note(event, meaning.stale_read, cluster);
+        self.offer(
+            step.filter(|it| !matches!(it, Step::Hop(..)) || self.tells_hops(cluster)),
+            cluster,
+        );
         let step = self.dropped.note(&event.kind, cluster);
         self.offer(step, cluster);
         self.reach(Occurrence::Event(&event.kind, meaning), cluster);
-        if let Some(step) = self.outline.as_ref().and_then(|_| Outline::step_of(event)) {
+        if let Some(step) = self.outline.as_ref().and_then(|_| Outline::step_of(event, cluster)) {
             self.select(&step, None, cluster);
         }
         self.report_steps(run);
+    }
+
+    /// While a shard elects a leader, or a person runs a single one by hand, a client's search for it would interrupt.
+    fn tells_hops(&self, cluster: &Cluster) -> bool {
+        !self.elections.is_under_way() && (!cluster.holds_timers() || cluster.shards().len() > 1)
     }
 
     fn report_steps(&mut self, run: &mut RunHistory) {
@@ -351,10 +368,11 @@ impl Narrator {
     }
 
     /// Whether a command still lacks the step that says how it ended, or why it is stuck.
-    fn owes_answer(&self) -> bool {
+    fn owes_answer(&self, cluster: &Cluster) -> bool {
         self.outline.is_none()
             && (self.changes.is_under_way()
                 || self.requests.owe_answer()
+                || self.latecomers.owe_answer(cluster)
                 || self.dropped.owes_answer()
                 || self.drain.owes_answer()
                 || self.elections.is_ordered())
@@ -461,6 +479,7 @@ impl Narrator {
         }
         if let Some(last) = last.filter(|_| sentence.subject.is_none()) {
             (sentence.subject, sentence.entries) = (last.subject, last.entries.clone());
+            sentence.client = last.client;
         }
         (self.is_overtaken, self.last_told_event) = (false, cluster.trace.seq());
         self.count += 1;

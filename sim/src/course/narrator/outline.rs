@@ -11,11 +11,12 @@ use crate::cluster::Cluster;
 use crate::command::Command;
 use crate::course::lesson::{BALANCING, Cue, Facts, Known, Lesson, LessonRun, Stop, Style, Words};
 use crate::course::run_history::{Meaning, Occurrences, RunHistory};
-use crate::course::stage::{Call, Exchange};
+use crate::course::stage::{Call, Exchange, Subject};
 use crate::course::topic::Topic;
 use crate::observer::ClusterHistory;
 use shardscope_core::event::{Event, EventKind, OperationOutcome, Role};
 use shardscope_core::id::{NodeId, ShardId};
+use shardscope_core::placement::changes::Reason;
 
 /// Something that has happened, and that a stop may wait for.
 #[derive(Clone, Copy)]
@@ -203,11 +204,14 @@ impl Outline {
         };
         let topic = if self.tells_everything() { Topic::Lesson } else { Topic::Ending };
         let mut own = Sentence::new(topic, known.fill(text), known.fill(details));
-        if let Some(Sentence { subject, entries, deviation, .. }) = of_step {
-            own = Sentence { subject, entries, deviation, ..own };
+        if let Some(Sentence { subject, entries, deviation, client, .. }) = of_step {
+            own = Sentence { subject, entries, deviation, client, ..own };
         }
         if let Some(subject) = stop.picture {
             (own.subject, own.entries) = (subject, Vec::new());
+            if let Some(Subject::Routes(client)) = subject {
+                own.client = Some(client);
+            }
         }
         // Under load, the figures are true only at this instant.
         let is_instant = has_load || !self.tells_everything();
@@ -224,7 +228,7 @@ impl Outline {
         Background::of(command, cluster).map(Step::Background)
     }
 
-    pub(super) fn step_of(event: &Event) -> Option<Step> {
+    pub(super) fn step_of(event: &Event, cluster: &Cluster) -> Option<Step> {
         Some(Step::Background(match event.kind {
             EventKind::RoleChanged { node, shard, role: Role::Leader, .. } => {
                 return Some(Step::Election(shard, ElectionStep::Won(node)));
@@ -244,11 +248,19 @@ impl Outline {
                     ..Exchange::new(client, key, operation)
                 })
             }
-            EventKind::RouteRepaired { client, from, to, .. } if from < to => {
-                Background::Rerouted(Reroute { client, version: from })
+            EventKind::RouteRepaired { client, shard, from, to } if from < to => {
+                // One refusal can correct several routes.
+                let status = cluster.clients.get(client.position())?.status();
+                let key = status.activity.pending?.key;
+                let mut known = status.routes.iter().map(|it| &it.descriptor);
+                known.find(|it| it.shard == shard && it.range.contains(key))?;
+                Background::Rerouted(Reroute { client, shard })
             }
             EventKind::SnapshotTaken { node, shard, .. } => Background::Compacted(shard, node),
-            EventKind::ShardHot { shard, .. } => Background::Hot(shard),
+            EventKind::ShardHot { shard, operations_per_second, .. } => {
+                let limit = cluster.options.placement_policy().hot_operations_per_second;
+                return Some(Step::Overloaded(shard, Reason::Hot { operations_per_second, limit }));
+            }
             EventKind::ReplicaWoke { shard, .. } => Background::Woke(shard),
             EventKind::ReplicaSlept { shard, .. } => Background::Slept(shard),
             _ => return None,

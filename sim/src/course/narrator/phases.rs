@@ -1,10 +1,11 @@
 //! Follows the four phases. It needs only events, so it also works for real processes.
 
 use super::nodes::Nodes;
-use super::relocation::Relocation;
+use super::relocation::{Relocation, will_delete};
 use super::split::Split;
 use super::step::{PhaseResult, PhaseStep};
 use super::wording;
+use crate::cluster::Cluster;
 use crate::phase::PhasePlan;
 use crate::view::CaptionView;
 use shardscope_core::event::{Event, EventKind, Role};
@@ -22,17 +23,17 @@ pub(super) struct Phases {
     keys: u64,
     /// The last leaders of the two shards.
     leaders: [Option<NodeId>; 2],
-    split: Split,
+    pub(super) split: Split,
     has_child: bool,
     relocation: Relocation,
 }
 
 impl Phases {
-    /// The step that an event completes, with its phase. `will_delete` says whether to wait for a removed node.
+    /// The step that an event completes, with its phase. Real processes have no `cluster`.
     pub(super) fn note(
         &mut self,
         event: &EventKind,
-        will_delete: &dyn Fn(NodeId) -> bool,
+        cluster: Option<&Cluster>,
     ) -> Option<(u8, PhaseStep)> {
         let is_of_child = event.shard() == Some(PhasePlan::CHILD);
         match *event {
@@ -69,15 +70,17 @@ impl Phases {
             }
             _ => {}
         }
-        let moved = is_of_child.then(|| self.relocation.note(event, will_delete)).flatten();
+        let waits = |node| cluster.is_none_or(|it| will_delete(node, PhasePlan::CHILD, it));
+        let moved = is_of_child.then(|| self.relocation.note(event, &waits)).flatten();
         let phase = self.completed + 1;
         let step = match phase {
             // Its first steps come before its command.
             1 => self.note_opening(event),
             _ if phase > self.started => None,
-            2 => {
-                self.split.note(PhasePlan::PARENT, event).map(|(cut, it)| PhaseStep::Split(cut, it))
-            }
+            2 => self
+                .split
+                .note(PhasePlan::PARENT, event, cluster)
+                .map(|(cut, it)| PhaseStep::Split(cut, it)),
             _ => moved.map(PhaseStep::Move),
         };
         Some((phase, step?))
@@ -111,9 +114,9 @@ impl CaptionTimes {
     /// Records an event. `started` is the last phase that has started.
     pub fn note(&mut self, event: &Event, started: u8) {
         if started > self.phases.started {
-            self.phases.note(&EventKind::PhaseStarted { phase: started }, &|_| true);
+            self.phases.note(&EventKind::PhaseStarted { phase: started }, None);
         }
-        let Some((phase, step)) = self.phases.note(&event.kind, &|_| true) else { return };
+        let Some((phase, step)) = self.phases.note(&event.kind, None) else { return };
         let topic = |step| wording::of_phase(step).topic;
         let mut places = self.told.iter_mut();
         if let Some(place) = places.find(|it| it.is_none_or(|told| topic(told.1) == topic(step))) {

@@ -3,14 +3,14 @@
 use std::collections::VecDeque;
 use std::time::Duration;
 
+use super::hops::Hops;
 use super::step::{RequestStep, Step};
 use super::write_path::WritePath;
 use crate::cluster::Cluster;
 use crate::command::Command;
 use crate::course::run_history::StaleRead;
-use crate::course::stage::Exchange;
+use crate::course::stage::{Attempt, Exchange, Held, OpenRequest};
 use shardscope_core::event::{Event, EventKind, Role};
-use shardscope_core::id::{NodeId, ShardId};
 use shardscope_core::operation::ReadPolicy;
 use shardscope_core::plant::Plant;
 use shardscope_core::runtime::Time;
@@ -30,6 +30,9 @@ pub(super) struct Requests {
     due: Option<Time>,
     /// The way of that request, if it is a write and no other one waits.
     path: Option<WritePath>,
+    hops: Hops,
+    /// Whether the narrator has told that a leader confirms that request, if it is a read.
+    is_confirmed: bool,
     /// Whether clients have also sent requests that are not followed.
     has_load: bool,
 }
@@ -38,6 +41,10 @@ impl Requests {
     /// The latest requests; `None` if there were others among them.
     pub(super) fn history(&self) -> Option<Vec<Exchange>> {
         (!self.has_load).then(|| self.answered.iter().chain(&self.pending).copied().collect())
+    }
+
+    pub(super) fn opened(&self) -> Vec<OpenRequest> {
+        self.hops.attempts.opened()
     }
 
     pub(super) fn has_load(&self) -> bool {
@@ -92,7 +99,16 @@ impl Requests {
                 first.serial = ((key, operation) == (first.key, first.operation)).then_some(serial);
                 let is_followed = is_alone && first.serial.is_some() && operation.is_write();
                 self.path = is_followed.then(|| WritePath::new(client, serial));
+                self.is_confirmed = false;
+                self.hops.begin();
                 return None;
+            }
+            EventKind::MessageSent { id, from: Endpoint::Client(client), .. }
+            | EventKind::MessageSent { id, to: Endpoint::Client(client), .. } => {
+                let own =
+                    self.pending.iter().find(|it| it.client == client && it.serial.is_some())?;
+                let hop = cluster.read_message(id, |it| self.hops.note(client, it, cluster));
+                return hop.filter(|_| is_alone).map(|hop| Step::Hop(client, own.key, hop));
             }
             EventKind::Completed { client, outcome, answer, .. } => {
                 let at = self
@@ -127,9 +143,12 @@ impl Requests {
                     kind,
                     ..
                 } if client == request.client => {
-                    let is_first_read = request.reached.replace((node, shard)).is_none()
-                        && kind == MessageKind::Read;
-                    return (is_alone && is_first_read && will_confirm(node, shard, cluster))
+                    request.reached = Some((node, shard));
+                    let attempt =
+                        self.hops.attempts.newest_of(client).filter(|it| it.node == node)?;
+                    let confirms =
+                        is_alone && kind == MessageKind::Read && will_confirm(attempt, cluster);
+                    return (confirms && !std::mem::replace(&mut self.is_confirmed, true))
                         .then_some(Step::Confirming(shard, node));
                 }
                 // A follower has forwarded it.
@@ -149,10 +168,10 @@ impl Requests {
     }
 }
 
-/// Whether a node asks other voters before it answers a read.
-fn will_confirm(node: NodeId, shard: ShardId, cluster: &Cluster) -> bool {
-    let raft = cluster.running_replica(node, shard).and_then(|replica| replica.raft);
-    raft.is_some_and(|raft| raft.role == Role::Leader)
+/// Whether a node accepts a read, and asks other voters before it answers.
+fn will_confirm(read: &Attempt, cluster: &Cluster) -> bool {
+    matches!(Held::on(read.node, read.shard, cluster), Held::Replica { range, version, is_leader: true }
+        if range.contains(read.key()) && version == read.request.version())
         && cluster.options.read_policy == ReadPolicy::ReadIndex
         && cluster.options.plant != Some(Plant::ReadWithoutReadIndex)
 }

@@ -4,15 +4,17 @@ use serde::Serialize;
 
 use super::nodes::Nodes;
 use super::step::{Cut, Reroute, SplitStep, Step};
+use super::write_path::leads;
 use crate::cluster::{Cluster, log_of};
 use crate::course::stage::SEARCHED_ENTRIES;
 use crate::observer::ClusterHistory;
 use shardscope_core::event::{EventKind, Origin, Role};
-use shardscope_core::id::{NodeId, ShardId};
+use shardscope_core::id::{ClientId, NodeId, ShardId};
 use shardscope_core::key::KeyRange;
+use shardscope_core::message::{Message, Reply};
 use shardscope_core::raft::entry::Proposal;
 use shardscope_core::raft::types::{Entry, EntryPayload};
-use shardscope_core::traffic::MessageKind;
+use shardscope_core::traffic::Endpoint;
 
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Split {
@@ -23,17 +25,27 @@ pub(super) struct Split {
     /// The members on which the split has not created the child yet.
     awaited: Nodes,
     has_child: bool,
+    /// The newest leader of the new shard.
+    leader: Option<NodeId>,
+    /// Whether its election has been told.
     has_leader: bool,
-    has_refused_route: bool,
+    /// Whether a request has ended after all steps of the clients, so that these have a moment of their own.
+    pub(super) is_over: bool,
+    /// The first client that was refused for a key that has moved, and whether it has corrected its route.
+    refused: Option<(ClientId, bool)>,
     has_passed_write: bool,
     /// The clients that may know the new version: a bit for each id, modulo 64.
     informed: u64,
-    /// Whether the last delivered message was to or from placement. A route from there did not come with a refusal.
-    is_lookup: bool,
 }
 
 impl Split {
-    pub(super) fn note(&mut self, shard: ShardId, event: &EventKind) -> Option<(Cut, SplitStep)> {
+    /// The clients' steps come only after those of the replicas. Refusals need the `cluster`, which real processes lack.
+    pub(super) fn note(
+        &mut self,
+        shard: ShardId,
+        event: &EventKind,
+        cluster: Option<&Cluster>,
+    ) -> Option<(Cut, SplitStep)> {
         match *event {
             EventKind::SplitProposed { shard: parent, key, child, .. }
                 if parent == shard && self.cut.is_none() =>
@@ -47,32 +59,59 @@ impl Split {
                 self.awaited = child.members.iter().map(|member| member.node).collect();
             }
             EventKind::RouteRepaired { client, .. } => self.informed |= 1 << (client.0 % 64),
+            EventKind::RoleChanged { node, shard, role: Role::Leader, .. }
+                if Some(shard) == self.cut.map(|it| it.child) =>
+            {
+                self.leader = Some(node);
+            }
+            // A replica that gets a snapshot never applies the entry.
+            EventKind::SnapshotInstalled { node, .. } => self.awaited.remove(node),
+            EventKind::Completed { .. } => {
+                self.is_over = self.has_passed_write && self.refused.is_some_and(|it| it.1);
+            }
             // A sentence about a write would replace the one about the crash.
             EventKind::NodeCrashed { .. } => self.has_passed_write = true,
-            EventKind::MessageDelivered { kind, .. } => {
-                self.is_lookup = kind == MessageKind::Placement;
-            }
             _ => {}
         }
         let (cut, (index, ..)) = (self.cut?, self.applied?);
         let step = match *event {
-            EventKind::RouteRepaired { client, shard, from, to }
-                if shard == cut.parent
-                    && from < to
-                    && !self.is_lookup
-                    && !self.has_refused_route =>
-            {
-                self.has_refused_route = true;
-                SplitStep::RouteRefused(Reroute { client, version: from })
+            EventKind::MessageSent {
+                id,
+                from: Endpoint::Node(node),
+                to: Endpoint::Client(client),
+                ..
+            } if self.has_leader && self.refused.is_none() => {
+                let key = cluster?.clients.get(client.position())?.activity().pending?.key;
+                cluster?.read_message(id, |it| names(&it.payload, cut.child).then_some(()))?;
+                self.refused = Some((client, false));
+                SplitStep::Refusing(client, key, node)
             }
-            EventKind::WriteApplied { shard, client, index: at, .. }
+            EventKind::RouteRepaired { client, shard, .. }
+                if shard == cut.child && self.refused == Some((client, false)) =>
+            {
+                self.refused = Some((client, true));
+                SplitStep::Rerouted(Reroute { client, shard })
+            }
+            EventKind::WriteApplied { shard, client, key, index: at, .. }
                 if (shard == cut.child || shard == cut.parent && at > index)
-                    // Before the new shard exists, this sentence would hide the one about the split.
-                    && self.has_child
+                    && self.has_leader
+                    && self.refused.is_none_or(|(_, is_rerouted)| is_rerouted)
                     && self.informed & (1 << (client.0 % 64)) == 0
                     && !std::mem::replace(&mut self.has_passed_write, true) =>
             {
-                SplitStep::WritePassed(client, shard, at)
+                SplitStep::WritePassed(client, key, shard, at)
+            }
+            // The election can end before the last healthy replica has split.
+            EventKind::RoleChanged { role: Role::Leader, .. }
+            | EventKind::MessageDelivered { .. }
+                if !self.has_leader =>
+            {
+                let leader = self.leader?;
+                let leads = cluster.is_none_or(|it| {
+                    leads(leader, cut.child, it) && !self.awaits_replica(leader, it)
+                });
+                self.has_leader = leads;
+                leads.then_some(SplitStep::ChildLeads(leader))?
             }
             _ if event.shard() != Some(cut.child) => return None,
             EventKind::ReplicaStarted { node, origin: Origin::Split, .. }
@@ -85,10 +124,6 @@ impl Split {
                     true => return None,
                 }
             }
-            EventKind::RoleChanged { node, role: Role::Leader, .. } if !self.has_leader => {
-                self.has_leader = true;
-                SplitStep::ChildLeads(node)
-            }
             _ => return None,
         };
         Some((cut, step))
@@ -99,9 +134,21 @@ impl Split {
         let (cut, (_, left, right)) = (self.cut?, self.applied?);
         let leader_of = |shard| history.serving_leader(shard, cluster.runtime.now());
         let leader = leader_of(cut.child).and(leader_of(cut.parent))?;
-        let waits = self.awaited.iter().any(|node| cluster.can_replicate(cut.parent, leader, node));
-        (!waits).then_some(Step::Split(cut, SplitStep::Done { left, right }))
+        (self.has_leader && !self.awaits_replica(leader, cluster))
+            .then_some(Step::Split(cut, SplitStep::Done { left, right }))
     }
+
+    fn awaits_replica(&self, leader: NodeId, cluster: &Cluster) -> bool {
+        self.cut.is_some_and(|cut| {
+            self.awaited.iter().any(|it| cluster.can_replicate(cut.parent, leader, it))
+        })
+    }
+}
+
+/// Whether a message is a refusal that names this shard as the owner of its key.
+fn names(message: &Message, shard: ShardId) -> bool {
+    matches!(message, Message::Reply { reply: Reply::EpochNotMatch(located), .. }
+        if located.iter().any(|it| it.descriptor.shard == shard))
 }
 
 /// The fields of a split's log entry.

@@ -3,15 +3,17 @@
 use super::nodes::Nodes;
 use crate::cluster::Cluster;
 use crate::command::Command;
-use crate::course::stage::{Exchange, Mismatch, NoVote};
+use crate::course::stage::{Attempt, Exchange, Mismatch, NoVote};
 use shardscope_core::event::{MergeFailure, PlacementStep, Refusal, Role};
 use shardscope_core::id::{ClientId, NodeId, ShardId};
 use shardscope_core::key::{Key, KeyRange};
 use shardscope_core::majority::is_majority;
-use shardscope_core::placement::{NodeState, RequestResult};
+use shardscope_core::message::ShardLocation;
+use shardscope_core::placement::RequestResult;
+use shardscope_core::placement::changes::Reason;
 use shardscope_core::raft::rows::min_replica_id;
 use shardscope_core::raft::types::Entry;
-use shardscope_core::traffic::{ExternalPeer, MessageKind};
+use shardscope_core::traffic::{Endpoint, ExternalPeer, MessageKind};
 
 pub(crate) enum Step {
     Phase(PhaseStep),
@@ -41,6 +43,12 @@ pub(crate) enum Step {
     SplitRequested(ShardId, Key),
     /// A request that a command has given to a client.
     Request(Exchange, RequestStep),
+    /// A message of that request, on its way to the replica that serves it.
+    Hop(ClientId, Key, Hop),
+    /// What becomes of a replica that has missed a change.
+    CatchUp(NodeId, ShardId, CatchUpStep),
+    /// Placement has found that a shard needs a split.
+    Overloaded(ShardId, Reason),
     /// A command has dropped this message.
     Drop(Flight, DropStep),
     /// The way of that client's write through the log, as this entry.
@@ -97,7 +105,6 @@ pub(crate) enum Background {
     Written(Exchange),
     Rerouted(Reroute),
     Compacted(ShardId, NodeId),
-    Hot(ShardId),
     Woke(ShardId),
     Slept(ShardId),
 }
@@ -146,11 +153,40 @@ impl Background {
     }
 }
 
-/// A client has replaced this version of its route to a shard.
+/// A client has replaced its route to a shard.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Reroute {
     pub(super) client: ClientId,
-    pub(super) version: u64,
+    pub(super) shard: ShardId,
+}
+
+pub(crate) enum Hop {
+    /// The node sends the response of this attempt.
+    Refusal(Attempt),
+    Lookup(Endpoint),
+    Located(Endpoint, Option<ShardLocation>),
+    /// `silent` has not answered the attempt before this one.
+    Retry {
+        attempt: Attempt,
+        silent: Option<NodeId>,
+    },
+}
+
+#[derive(Clone, Copy)]
+pub(crate) enum CatchUpStep {
+    /// It has applied the split that creates this shard.
+    Split(ShardId),
+    /// It has applied the entry that absorbs this shard.
+    Merge(ShardId),
+    /// A snapshot has given it this range instead of its old one.
+    Snapshot(KeyRange),
+    /// A snapshot has given the node these keys of a shard that was split off meanwhile.
+    SecondSnapshot(KeyRange),
+    /// The message with this id tells it of its removal.
+    Told(u64),
+    Destroyed,
+    /// Its tombstone refuses a message of this node, with the reply that has this id.
+    Refuses(NodeId, u64),
 }
 
 /// A message between two replicas, without its content.
@@ -267,8 +303,10 @@ pub(crate) enum SplitStep {
     AllApplied,
     ChildLeads(NodeId),
     /// The leader has applied a write of this client under the new version, which the client does not know.
-    WritePassed(ClientId, ShardId, u64),
-    RouteRefused(Reroute),
+    WritePassed(ClientId, Key, ShardId, u64),
+    /// A node refuses this client's request for a key that has moved.
+    Refusing(ClientId, Key, NodeId),
+    Rerouted(Reroute),
     Done {
         left: KeyRange,
         right: KeyRange,
@@ -279,7 +317,7 @@ pub(crate) enum SplitStep {
 pub(crate) enum MoveStep {
     Requested { voters: Nodes, learners: Nodes },
     TransferRequested(NodeId),
-    Balancing { from: NodeId, to: NodeId, is_replica: bool },
+    Balancing { from: NodeId, to: NodeId, is_replica: bool, reason: Reason },
     Created(NodeId),
     SnapshotSent,
     HasData(Nodes),
@@ -314,10 +352,12 @@ pub(crate) enum Setback {
     MergeCancelled(MergeFailure),
     LearnerGivenUp(NodeId),
     Replacing {
-        lost: NodeId,
-        state: NodeState,
+        reason: Reason,
         spare: NodeId,
     },
+    /// Placement has crashed during a change.
+    PlacementDown,
+    PlacementBack,
     Refused(PlacementStep, Refusal),
     TransferFailed(NodeId),
     /// The result of a command, if no event has told it.

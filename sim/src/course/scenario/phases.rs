@@ -11,9 +11,9 @@ use super::manual_changes::ManualChanges;
 use super::{CourseUnit, Scenario};
 use crate::cluster::Cluster;
 use crate::command::Command;
-use crate::course::narrator::{Nodes, PhaseState};
+use crate::course::narrator::{Narrator, Nodes, PhaseState};
 use crate::error::CommandError;
-use crate::observer::{FirstWrite, Meters, Narration, Observer, PhaseProgress};
+use crate::observer::{Meters, Narration, Observer, PhaseProgress};
 use crate::options::Options;
 use crate::phase::{ObservedReplica, PhasePlan, PlacementMismatch};
 use crate::view::{CaptionView, NextPhaseView, PhaseCostView};
@@ -48,8 +48,8 @@ pub(crate) struct Phases {
 /// single client never makes it hot.
 const HEATING: Duration = Duration::from_secs(3);
 
-/// Phase 2 waits at most this long for a write, because the clients may only read.
-const FIRST_WRITE_WAIT: Duration = Duration::from_millis(100);
+/// Phase 2 waits at most this long for its first requests, because the clients may only read, or only write.
+const FIRST_REQUESTS_WAIT: Duration = Duration::from_millis(200);
 
 impl Phases {
     /// # Errors
@@ -252,12 +252,12 @@ impl Phases {
     }
 
     /// Checks whether a phase is complete, if an event happened since the last check.
-    pub(crate) fn progress(&mut self, cluster: &Cluster, observer: &Observer) {
+    pub(crate) fn progress(&mut self, cluster: &Cluster, observer: &Observer, narrator: &Narrator) {
         if std::mem::replace(&mut self.checked, cluster.trace.seq()) == self.checked {
             return;
         }
         if self.is_running() {
-            self.check_running(cluster, observer);
+            self.check_running(cluster, observer, narrator);
         }
         while !self.is_running()
             && self.manual.complete(self.next_phase(), cluster, &observer.history)
@@ -268,14 +268,14 @@ impl Phases {
         }
     }
 
-    fn check_running(&mut self, cluster: &Cluster, observer: &Observer) {
+    fn check_running(&mut self, cluster: &Cluster, observer: &Observer, narrator: &Narrator) {
         let now = cluster.runtime.now();
         let is_served = observer.history.unwritable().is_none() && unwritten_keys(cluster) == 0;
         self.served_since = self.served_since.or(Some(now)).filter(|_| is_served);
         let is_heated = self.served_since.is_some_and(|since| now >= since + HEATING);
         self.unmet = unmet_condition(self.running(), &self.manual, cluster, observer, is_heated);
-        if self.unmet.is_none() && self.awaits_first_write(cluster, observer) {
-            self.unmet = Some(UnmetCondition::FirstWrite);
+        if self.unmet.is_none() && self.awaits_first_requests(cluster, narrator) {
+            self.unmet = Some(UnmetCondition::FirstRequests);
         }
         if matches!(self.unmet, Some(UnmetCondition::Replica(_))) {
             restore_layout(self.running(), cluster);
@@ -285,11 +285,11 @@ impl Phases {
         }
     }
 
-    /// Whether phase 2 still waits for the first write after the split, which the story shows.
-    fn awaits_first_write(&self, cluster: &Cluster, observer: &Observer) -> bool {
+    /// Whether phase 2 still waits for the first requests after the split, which the story shows.
+    fn awaits_first_requests(&self, cluster: &Cluster, narrator: &Narrator) -> bool {
         let Some((2, (began, ..))) = self.progress.running else { return false };
-        observer.history.first_write != FirstWrite::Answered
-            && cluster.runtime.now() < began + FIRST_WRITE_WAIT
+        !narrator.has_followed_split()
+            && cluster.runtime.now() < began + FIRST_REQUESTS_WAIT
             && cluster.clients.iter().any(|client| client.activity().pending.is_some())
     }
 
@@ -364,8 +364,8 @@ enum UnmetCondition {
     Replica(PlacementMismatch),
     /// These keys cannot be written.
     Writes(KeyRange),
-    /// No write has followed the split.
-    FirstWrite,
+    /// The clients have not met the split yet.
+    FirstRequests,
 }
 
 /// What placement is doing for a phase.
@@ -412,7 +412,7 @@ impl fmt::Display for UnmetCondition {
             Self::OtherSplit(shard) => {
                 write!(f, "placement has split off {shard}: reset to see the phases")
             }
-            Self::FirstWrite => f.write_str("no write has followed the split yet"),
+            Self::FirstRequests => f.write_str("the clients have not met the split yet"),
             Self::Replica(mismatch) => mismatch.fmt(f),
             Self::Writes(range) => {
                 write!(f, "keys {}–{} cannot be written yet", range.start, range.last())

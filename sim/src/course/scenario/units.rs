@@ -105,7 +105,7 @@ pub(crate) fn lesson_about(topic: Topic) -> Option<(&'static str, &'static str)>
         T::Written => "why-serial",
         T::HalfLost | T::Start => "why-three",
         T::Promote | T::Joint | T::LeaveJoint => "why-joint",
-        T::StaleRoute => "why-route",
+        T::StaleRoute | T::Refusal | T::Lookup | T::Retry => "why-route",
         T::ApplySplit => "why-epoch",
         T::Split => "why-atomic-split",
         _ => return None,

@@ -73,9 +73,7 @@ pub(crate) struct Mismatch {
 impl Calls {
     pub(crate) fn note(&mut self, event: &EventKind, cluster: &Cluster) {
         self.current = match *event {
-            EventKind::MessageSent { id, .. } => cluster
-                .wire
-                .in_flight(|mut all| self.add((&mut all).find(|(it, _)| it.id == id)?.0)),
+            EventKind::MessageSent { id, .. } => cluster.read_message(id, |it| self.add(it)),
             EventKind::MessageDelivered { id, .. } => {
                 let is_it =
                     |it: &&mut Call| it.id == id || it.reply.as_ref().is_some_and(|it| it.0 == id);

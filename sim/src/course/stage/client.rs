@@ -21,16 +21,14 @@ const REQUESTS_MAX: usize = 4;
 /// A request that waits for longer than any election takes is marked as broken.
 const WAIT_MAX_NS: u64 = 8_000_000_000;
 
-/// The only client of a run without load.
+/// The clients of a run without load.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[cfg_attr(feature = "types", derive(ts_rs::TS))]
 #[serde(rename_all = "camelCase")]
 #[non_exhaustive]
 pub struct ClientHistory {
-    /// The client's latest requests, oldest first.
+    /// Their latest requests, oldest first.
     pub requests: Vec<RequestLine>,
-    /// The leader that the client has cached for each shard; empty until the first split.
-    pub routes: Wordings,
     /// Which nodes the client reaches, unless that is all of them.
     pub reach: Wordings,
     /// The key and the value that the page offers for a request by hand.
@@ -43,6 +41,8 @@ pub struct ClientHistory {
 #[serde(rename_all = "camelCase")]
 #[non_exhaustive]
 pub struct RequestLine {
+    /// The id of its client.
+    pub client: u64,
     /// Such as `#2 write key 3 = 20`.
     pub name: String,
     /// Such as `done` or `waiting`.
@@ -135,17 +135,22 @@ impl Exchange {
             (_, Some((_, shard))) if view.shards.len() > 1 => format!("from {shard}, in {time}"),
             (_, Some((node, _))) => format!("from {node}, in {time}"),
         };
-        RequestLine { name: self.name(), result, note: vec![note, time], is_bad, is_late }
+        RequestLine {
+            client: self.client.0,
+            name: self.name(),
+            result,
+            note: vec![note, time],
+            is_bad,
+            is_late,
+        }
     }
 }
 
 impl ClientHistory {
     pub(crate) fn of(all: &[Exchange], view: &View) -> Self {
         let latest = &all[all.len().saturating_sub(REQUESTS_MAX)..];
-        let has_split = view.replicas.iter().any(|replica| replica.epoch.0 > 1);
         Self {
             requests: latest.iter().map(|it| it.line(view)).collect(),
-            routes: routes_of(1, 0, view).filter(|_| has_split).unwrap_or_default(),
             reach: reach(view),
             next_write: (
                 all.last().map_or(view.key_space.first, |it| it.key.0),
@@ -170,17 +175,4 @@ fn reach(view: &View) -> Wordings {
             format!("only {}", reached.join(", ")),
         ],
     }
-}
-
-/// The routes of a client that are newer than this version.
-pub(super) fn routes_of(client: u64, version: u64, view: &View) -> Option<Wordings> {
-    let routes = &view.clients.iter().find(|it| it.id == client)?.routes;
-    let newer = routes.iter().filter(|it| it.version > version);
-    let epoch = newer.clone().map(|it| it.version).max()?;
-    let ranges: Vec<_> =
-        newer.map(|it| format!("{}–{} → {}", it.first, it.last, ShardId(it.shard))).collect();
-    Some(vec![
-        format!("knows epoch {epoch}: keys {}", ranges.join(", ")),
-        format!("knows epoch {epoch}"),
-    ])
 }

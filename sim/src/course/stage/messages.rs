@@ -1,12 +1,12 @@
 //! Labels the messages that carry a sentence's subject. If the run keeps every entry and message, labels all of them.
 
+use super::attempts::label_of_reply;
 use super::entries::content;
 use super::{Exchange, Source, Subject};
-use crate::checker::display_value;
 use crate::cluster::Cluster;
-use crate::observer::label_of_kind;
+use crate::observer::{label_of_kind, label_of_order};
 use shardscope_core::id::{ClientId, NodeId};
-use shardscope_core::message::{Message, Reply, Request, Retry};
+use shardscope_core::message::{Message, Request, Retry, ShardLocation};
 use shardscope_core::network::{Envelope, Payload};
 use shardscope_core::operation::Operation;
 use shardscope_core::order::Order;
@@ -56,7 +56,14 @@ impl Subject {
     }
 
     fn content_of(self, message: &Envelope<Message>, entries: &[Entry]) -> Option<String> {
-        self.shard().filter(|shard| message.shard == Some(*shard))?;
+        let is_own = match self {
+            Self::Routes(client) => [message.from, message.to].contains(&Endpoint::Client(client)),
+            Self::Notice(id) => message.id == id,
+            _ => self.shard().is_some_and(|shard| message.shard == Some(shard)),
+        };
+        if !is_own {
+            return None;
+        }
         match (self, &message.payload) {
             (Self::Entry(..), Message::Raft(RaftMessage { rpc: Rpc::Append(request), .. })) => {
                 let id = entries.first()?.log_id;
@@ -77,6 +84,7 @@ impl Subject {
             {
                 label_of(&message.payload)
             }
+            (Self::Routes(_) | Self::Notice(_), payload) => label_of(payload),
             (Self::Message(_, id), payload) => {
                 (message.id == id).then(|| label_of(payload).unwrap_or_else(|| "reply".into()))
             }
@@ -117,13 +125,14 @@ fn label_of(message: &Message) -> Option<String> {
             };
             return Some(exchange.name());
         }
-        Message::Reply { reply, .. } => match reply {
-            Reply::Value(value) => return Some(display_value(*value)),
-            Reply::EpochNotMatch(_) => "old epoch",
-            Reply::NotLeader(_) => "not the leader",
-            _ if reply.is_done() => "done",
-            _ => "try again",
-        },
+        Message::Reply { reply, .. } => return Some(label_of_reply(reply)),
+        Message::Locate(_) => return Some(message.summary()),
+        Message::LocateReply(Some(ShardLocation { descriptor, leader })) => {
+            let at = leader.map(|node| format!(" on {node}")).unwrap_or_default();
+            return Some(format!("{}{at}", descriptor.shard));
+        }
+        Message::LocateReply(None) => "unknown",
+        Message::RaftReply(RaftReply::Gone { .. }) => "gone",
         Message::Raft(RaftMessage { rpc: Rpc::Append(request), .. })
             if !request.entries.is_empty() =>
         {
@@ -134,7 +143,7 @@ fn label_of(message: &Message) -> Option<String> {
         Message::RaftReply(RaftReply::Vote { .. }) => "no",
         Message::RaftReply(RaftReply::Append(_)) if !message.ok() => "refused",
         Message::RaftReply(_) if message.kind() == MessageKind::Append && message.ok() => "stored",
-        _ => return None,
+        _ => return label_of_order(message),
     };
     Some(text.into())
 }

@@ -3,6 +3,7 @@
 //! A step of the narration names a [`Subject`]. Its [`Focus`] is read from the cluster at each moment, so a quorum fills
 //! while the run plays. Nothing here changes the cluster.
 
+mod attempts;
 mod calls;
 mod client;
 mod entries;
@@ -18,6 +19,7 @@ use serde::Serialize;
 
 use crate::cluster::Cluster;
 use crate::view::{ReplicaView, RoleView, View};
+pub(crate) use attempts::{Attempt, Attempts, Held, OpenRequest};
 pub(crate) use calls::{Call, Mismatch};
 pub(crate) use client::{ClientHistory, Exchange};
 pub(crate) use entries::{SEARCHED_ENTRIES, Which, has_flushed_entry};
@@ -41,16 +43,16 @@ pub(crate) use votes::{NoVote, voted_for};
 pub struct Focus {
     /// The shards that it is about; the others fold. Empty for all.
     pub shards: Vec<u64>,
-    /// The log that is open.
-    pub log: Option<LogRows>,
-    /// The quorums of that log's subject, or else of its replicas.
+    /// The logs that are open.
+    pub logs: Vec<LogRows>,
+    /// The quorums of the first log's subject, or else of its replicas.
     pub quorums: Vec<Quorum>,
     /// At most one for each replica.
     pub remarks: Vec<Remark>,
     /// The id and the content of each message that matters, the most important first.
     pub labels: Vec<(u64, String)>,
-    /// A client whose route was refused, and its new routes.
-    pub rerouted: Option<(u64, Wordings)>,
+    /// Whether it is about what placement, clients and replicas believe, so that their maps matter more than a log.
+    pub is_about_maps: bool,
     /// `None` unless the stage shows every entry and message of a single shard.
     pub paper: Option<Paper>,
 }
@@ -67,6 +69,10 @@ pub(crate) enum Subject {
     Ranges(ShardId, ShardId),
     /// The end of each replica's log, and the snapshots in flight.
     Log(ShardId),
+    /// The ends of the logs of two shards.
+    Logs(ShardId, ShardId),
+    /// In a lesson: the newest write, split or change of voters, and the voters that have stored it.
+    Majority,
     /// An entry, and the voters that have stored it.
     Entry(ShardId, Which),
     /// The entries that only this former leader had.
@@ -81,8 +87,10 @@ pub(crate) enum Subject {
     Clocks(ShardId),
     /// The value of a key on each replica.
     Key(Key),
-    /// A client's routes, which replace this version of a shard.
-    Routes(ClientId, u64),
+    /// A client's map, and its messages.
+    Routes(ClientId),
+    /// The message with this id, which ends a replica or comes from its tombstone.
+    Notice(u64),
 }
 
 /// The cluster at the moment of a picture.
@@ -108,21 +116,32 @@ impl Subject {
     fn shard(self) -> Option<ShardId> {
         match self {
             Self::Log(shard)
+            | Self::Logs(shard, _)
             | Self::Entry(shard, _)
             | Self::Divergence(shard, _)
             | Self::Voters(shard)
             | Self::Votes(shard, _)
             | Self::Message(shard, _)
             | Self::Clocks(shard) => Some(shard),
-            Self::Load | Self::Ranges(..) | Self::Key(_) | Self::Routes(..) => None,
+            Self::Load
+            | Self::Majority
+            | Self::Ranges(..)
+            | Self::Key(_)
+            | Self::Routes(_)
+            | Self::Notice(_) => None,
         }
     }
 
-    /// Its details now; `None` if the stage needs none.
+    /// Whether its sentence is about a majority.
+    pub(crate) fn counts_voters(self) -> bool {
+        matches!(self, Self::Majority | Self::Entry(..) | Self::Voters(_) | Self::Votes(..))
+    }
+
+    /// Its details now; `None` if the stage needs none. `has_band` says whether to count the voters of its log.
     pub(crate) fn focus(
         self,
         entries: &[Entry],
-        call: Option<&Call>,
+        (call, has_band): (Option<&Call>, bool),
         past: Option<&Past>,
         cluster: &Cluster,
         view: &View,
@@ -133,7 +152,7 @@ impl Subject {
         let candidate = newest.filter(|it| it.role == RoleView::Candidate);
         // A lesson's own sentences name no subject, and an election matters more than the last write.
         let subject = match (self, past.and(candidate)) {
-            (Self::Load, Some(it)) if view.shards.len() == 1 => {
+            (Self::Load | Self::Majority, Some(it)) if view.shards.len() == 1 => {
                 Self::Votes(ShardId(it.shard), NodeId(it.node))
             }
             _ => self,
@@ -143,19 +162,26 @@ impl Subject {
         let shards = match self {
             _ if past.is_some() => Vec::new(),
             Self::Load => return None,
-            Self::Ranges(left, right) => vec![left.0, right.0],
+            Self::Ranges(left, right) | Self::Logs(left, right) => vec![left.0, right.0],
             _ => self.shard().iter().map(|shard| shard.0).collect(),
         };
-        let open = self.shard().or_else(|| past.and(view.shards.first()).map(|it| ShardId(it.id)));
+        let is_about_maps = matches!(self, Self::Ranges(..) | Self::Routes(_) | Self::Notice(_));
+        let first = past.and(view.shards.first()).map(|it| ShardId(it.id));
+        let open = self.shard().or(first.filter(|_| !is_about_maps || view.shards.len() == 1));
         let paper = open.filter(|_| view.shards.len() == 1).and_then(|it| source.paper(it, call));
         let (log, entry) = open.map(|shard| source.log(shard, paper.is_some())).unzip();
+        let second =
+            if let Self::Logs(_, shard) = self { Some(source.log(shard, false).0) } else { None };
+        let counted = open.filter(|_| has_band || matches!(subject, Self::Votes(..)));
+        let replicas = view.replicas.iter().filter(|it| it.role != RoleView::Tombstone);
         Some(Focus {
             shards,
-            log,
-            quorums: open.map_or_else(Vec::new, |it| source.quorums(it, entry.flatten().as_ref())),
-            remarks: view.replicas.iter().filter_map(|replica| source.remark(replica)).collect(),
+            logs: log.into_iter().chain(second).collect(),
+            quorums: counted
+                .map_or_else(Vec::new, |it| source.quorums(it, entry.flatten().as_ref())),
+            remarks: replicas.filter_map(|replica| source.remark(replica)).collect(),
             labels: source.labels(),
-            rerouted: source.rerouted(),
+            is_about_maps,
             paper,
         })
     }

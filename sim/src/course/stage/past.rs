@@ -185,7 +185,7 @@ fn unflushed(node: &Node, cluster: &Cluster) -> Option<Unflushed> {
 
 /// The term of the vote that a travelling message grants.
 fn granted_term(id: u64, cluster: &Cluster) -> Option<u64> {
-    cluster.wire.in_flight(|mut all| match &(&mut all).find(|(it, _)| it.id == id)?.0.payload {
+    cluster.read_message(id, |message| match &message.payload {
         Message::RaftReply(RaftReply::Vote { response, .. }) if response.vote_granted => {
             Some(response.vote.leader_id.term)
         }

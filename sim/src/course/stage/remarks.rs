@@ -1,8 +1,7 @@
-//! The one line of words that a sentence adds to a replica, or to a client.
+//! The one line of words that a sentence adds to a replica.
 
 use serde::Serialize;
 
-use super::client::routes_of;
 use super::entries::content;
 use super::past::Unflushed;
 use super::{NoVote, Source, Subject, Wordings};
@@ -40,12 +39,6 @@ impl Source<'_> {
             .or_else(|| self.of_lesson(replica))
             .or_else(|| self.of_subject(replica))?;
         Some(Remark { replica: replica.id, words: words.into(), is_bad, is_urgent })
-    }
-
-    pub(super) fn rerouted(&self) -> Option<(u64, Wordings)> {
-        let Subject::Routes(client, version) = self.subject else { return None };
-        let routes = routes_of(client.0, version, self.view)?;
-        Some((client.0, routes.iter().map(|it| format!("client {} now {it}", client.0)).collect()))
     }
 
     /// How a replica has answered the candidate that is the subject.

@@ -6,7 +6,7 @@ use serde::Serialize;
 
 use crate::cluster::Cluster;
 use shardscope_core::event::{DropReason, EventKind};
-use shardscope_core::traffic::MessageKind;
+use shardscope_core::traffic::{Endpoint, MessageKind};
 
 /// How long a lost message stays visible: until the next heartbeat is lost too.
 const LOSS_SHOWN: Duration = Duration::from_millis(250);
@@ -48,9 +48,15 @@ pub(super) fn lost_messages(cluster: &Cluster) -> Vec<LostMessage> {
             else {
                 return;
             };
+            let has_client = [from, to].iter().any(|it| matches!(it, Endpoint::Client(_)));
+            let label = match kind {
+                _ if reply => "",
+                MessageKind::Placement if has_client => "lookup",
+                MessageKind::Placement if shard.is_some() => "order",
+                _ => label_of_kind(kind),
+            };
             let (shard, from, to) = (shard.map(|it| it.0), from.to_string(), to.to_string());
             lost.retain(|it| (it.shard, &it.from, &it.to) != (shard, &from, &to));
-            let label = if reply { "" } else { label_of_kind(kind) };
             let has_arrived = reason == DropReason::NobodyThere;
             lost.push(LostMessage {
                 id,

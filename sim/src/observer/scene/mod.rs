@@ -1,10 +1,13 @@
-//! What the page's scene draws besides the view: the keys in replicas and snapshots, and the sides of a partition.
+//! What the page's scene draws besides the view: the keys in replicas and snapshots, placement's plan, and the sides of a
+//! partition.
 //!
 //! This reads state machines, messages and links directly, so only the simulated cluster has it.
 
 mod keys;
 mod lost_messages;
 mod partition;
+mod plan;
+mod remains;
 mod request;
 mod sites;
 
@@ -18,8 +21,12 @@ use keys::{Cells, ReplicaKeys, SnapshotKeys};
 pub(crate) use lost_messages::label_of_kind;
 use lost_messages::{LostMessage, lost_messages};
 use partition::PartitionSide;
+use plan::Plan;
+pub(crate) use plan::label_of_order;
+use remains::Tombstone;
 pub use request::PendingRequest;
 use shardscope_core::id::NodeId;
+use shardscope_core::key::KeyRange;
 use shardscope_core::node::Node;
 use shardscope_core::runtime::nanos;
 use sites::Site;
@@ -40,6 +47,16 @@ pub struct SceneDetails {
     pub snapshots: Vec<SnapshotKeys>,
     /// The replicas of merged shards that their own node has not absorbed yet. The view leaves them out.
     pub unabsorbed: Vec<ReplicaView>,
+    /// The tombstones on the nodes' disks. Empty if there are too many shards to draw them.
+    pub tombstones: Vec<Tombstone>,
+    /// The first and last keys of the ranges that no replica has.
+    pub orphaned: Vec<(u64, u64)>,
+    /// The same for the keys that two replicas have served.
+    pub contested: Vec<(u64, u64)>,
+    /// The newest change that placement has not finished.
+    pub plan: Option<Plan>,
+    /// The id and the content of each order in flight.
+    pub orders: Vec<(u64, String)>,
     /// The groups of nodes between which all links are cut; empty without a partition.
     pub sides: Vec<PartitionSide>,
     /// The messages that were lost a moment ago.
@@ -96,7 +113,11 @@ const COMMANDS_SHOWN: usize = 5;
 const SHARDS_WITH_KEYS_MAX: usize = 16;
 
 impl SceneDetails {
-    pub(crate) fn read(cluster: &Cluster, history: &ClusterHistory) -> Self {
+    pub(crate) fn read(
+        cluster: &Cluster,
+        history: &ClusterHistory,
+        contested: &[KeyRange],
+    ) -> Self {
         let cells = Cells::new(cluster.options.key_space());
         let (absorbed, shards): (Vec<_>, Vec<_>) =
             history.ranges.shards().partition(|shard| history.ranges.is_absorbed(*shard));
@@ -119,7 +140,16 @@ impl SceneDetails {
         let in_flight: Vec<u64> =
             cluster.wire.in_flight(|all| all.take(View::MESSAGES_MAX).map(|it| it.0.id).collect());
         let served = cluster.clients.iter().map(|it| it.activity().ok).sum();
+        let ends = |it: &KeyRange| (it.start.0, it.last().0);
         let mut details = Self {
+            plan: Plan::read(cluster),
+            orders: cluster.wire.in_flight(|all| {
+                let shown = all.take(View::MESSAGES_MAX);
+                shown.filter_map(|(it, _)| Some((it.id, label_of_order(&it.payload)?))).collect()
+            }),
+            contested: contested.iter().map(ends).collect(),
+            orphaned: Vec::new(),
+            tombstones: Vec::new(),
             sites: sites::read(cluster, history),
             last_asked: clients.clone().map(|it| Some(it.activity().asked_node?.0)).collect(),
             requests: clients
@@ -155,6 +185,8 @@ impl SceneDetails {
         if shards.len() <= SHARDS_WITH_KEYS_MAX {
             details.replicas = cells.of_replicas(cluster);
             details.snapshots = cells.of_snapshots(cluster);
+            details.tombstones = remains::tombstones(cluster);
+            details.orphaned = remains::orphaned_keys(cluster).iter().map(ends).collect();
         }
         for node in cluster.nodes.iter().filter(|_| !absorbed.is_empty()) {
             let running = absorbed.iter().filter_map(|shard| node.replica_status(*shard));

@@ -1,9 +1,12 @@
 //! Builds the page's [`View`] from a snapshot of a cluster and its history, for the simulated one and for
 //! real processes.
 
+mod maps;
 mod replicas;
 mod sleeping_ranges;
 
+pub(crate) use maps::MISSED_AFTER;
+use maps::{Truth, mark_outdated_replicas};
 use replicas::{log_views, placement_row, replica_views};
 
 use super::history::ClusterHistory;
@@ -13,8 +16,8 @@ use crate::phase::PhasePlan;
 use crate::version::OPENRAFT_VERSION;
 use crate::view::{
     Availability, CaptionView, ClientView, Handover, Interruption, KeySpaceView, LinkView,
-    MessageView, NodeView, OriginView, PhaseView, ReplicaView, RoleView, RouteView, SafetyView,
-    ScenarioView, ShardView, SleepingRangeView, Statement, TrafficView, View,
+    MessageView, NodeView, OriginView, PhaseView, ReplicaView, RoleView, SafetyView, ScenarioView,
+    ShardView, Statement, TrafficView, View,
 };
 use shardscope_core::client::ClientStatus;
 use shardscope_core::id::{ClientId, NodeId, ReplicaAddress, ShardId};
@@ -22,7 +25,6 @@ use shardscope_core::key::{Descriptor, KeyRange};
 use shardscope_core::node::status;
 use shardscope_core::raft::bootstrap::INITIAL_INDEX;
 use shardscope_core::replica::{LogTail, ReplicaStatus};
-use shardscope_core::router::Route;
 use shardscope_core::runtime::{Time, nanos};
 use shardscope_engine::statements::{Story, current_state, explanations, set_headline};
 
@@ -165,14 +167,6 @@ impl ClusterHistory {
             },
             shards: shards.iter().map(shard_view).collect(),
             replicas: replica_views(&snapshot, &self.votes, simulated),
-            clients: snapshot
-                .clients
-                .iter()
-                .map(|c| {
-                    let routes = route_views(&c.client.routes, shards, &sleeping, leader);
-                    ClientView { routes, ..self.client_view(c, now) }
-                })
-                .collect(),
             placement: shards.iter().map(|d| placement_row(d, &snapshot)).collect(),
             sleeping_ranges: sleeping,
             digest: snapshot.digest,
@@ -194,6 +188,16 @@ impl ClusterHistory {
             node.has_no_voter = is_guest(NodeId(node.id), &snapshot.replicas);
         }
         view.set_faults(self.outages.active_faults.iter());
+        let truth = Truth(&view);
+        let client = |it: &ClientSnapshot| ClientView {
+            routes: truth.of_client(&it.client.routes),
+            ..self.client_view(it, now)
+        };
+        (view.clients, view.placement_map) = (
+            snapshot.clients.iter().map(client).collect(),
+            simulated.map_or_else(Vec::new, |it| truth.of_placement(&it.placement)),
+        );
+        mark_outdated_replicas(&mut view, &snapshot.shards);
         mark_awaited_splits(&mut view);
         mark_starved_shards(&mut view, &snapshot.clients, &snapshot.shards);
         let story = self.story(&view, &interruptions, awaited);
@@ -283,9 +287,9 @@ impl ClusterHistory {
             last_error: activity.last_failure.map(|failed| failed.to_string()).unwrap_or_default(),
             last_route_update: activity.last_repair.as_ref().map_or_else(String::new, |(_, r)| {
                 match r.from {
-                    0 => format!("{} found at version {}", r.shard, r.to),
+                    0 => format!("{} found at epoch {}", r.shard, r.to),
                     from if from == r.to => format!("new members or leader of {}", r.shard),
-                    from => format!("{} version {from} → {}", r.shard, r.to),
+                    from => format!("{} epoch {from} → {}", r.shard, r.to),
                 }
             }),
             since_route_update_ns: activity.last_repair.map(|(at, _)| nanos(client.now.since(at))),
@@ -360,30 +364,4 @@ fn is_guest(id: NodeId, replicas: &[ReplicaStatus]) -> bool {
         member.is_some_and(|m| m.voter)
     };
     here.peek().is_some() && !here.any(votes)
-}
-
-fn route_views(
-    routes: &[Route],
-    shards: &[Descriptor],
-    sleeping: &[SleepingRangeView],
-    leader: impl Fn(ShardId) -> Option<NodeId>,
-) -> Vec<RouteView> {
-    let route = |r: &Route| {
-        let d = &r.descriptor;
-        let newest = shards.iter().find(|s| s.shard == d.shard);
-        let old = newest.is_none_or(|s| s.epoch.version > d.epoch.version);
-        RouteView {
-            shard: d.shard.0,
-            first: d.range.start.0,
-            last: d.range.last().0,
-            version: d.epoch.version,
-            leader: r.leader.map(|n| n.0),
-            stale: old || r.leader.zip(leader(d.shard)).is_some_and(|(is, now)| is != now),
-        }
-    };
-    let is_shown = |r: &&Route| {
-        let first = r.descriptor.range.start.0;
-        !sleeping.iter().any(|s| (s.first..=s.last).contains(&first))
-    };
-    routes.iter().filter(is_shown).map(route).collect()
 }

@@ -1,6 +1,6 @@
 //! The sentences of splits, moves, merges and drains.
 
-use super::{Call, Sentence, clients};
+use super::{Call, Sentence, clients, hops};
 use crate::course::deviation::Deviation;
 use crate::course::narrator::nodes::Nodes;
 use crate::course::narrator::step::{Cut, DrainStep, MergeProgress, MoveStep, SplitStep};
@@ -10,14 +10,31 @@ use shardscope_core::event::{EntryKind, MergeStep};
 use shardscope_core::id::{NodeId, ShardId};
 use shardscope_core::key::{Key, KeyRange};
 use shardscope_core::majority::majority_of;
+use shardscope_core::placement::changes::Reason;
 
-const PLACEMENT: &str = "Placement decides where shards live, like TiKV's PD. It gives the shard's leader one order at a time.";
+const PLACEMENT: &str = "Placement is the scheduler that decides where shards live, like TiKV's PD. It gives the shard's leader one order at a time.";
 const APPLY: Call = ("RaftStateMachine::apply(entries)", "RaftStateMachine::apply");
 const MEMBERSHIP: Call = ("raft.append_membership(…)", "append_membership");
 
 pub(super) fn split_request(shard: ShardId, key: Key) -> Sentence {
-    let text = format!("The placement scheduler will **split** {shard} at key {key}.");
+    let text = format!("Placement will **split** {shard} at key {key}.");
     Sentence::new(Topic::SplitRequested, text, PLACEMENT).shows(Subject::Ranges(shard, shard))
+}
+
+pub(super) fn overloaded(shard: ShardId, reason: Reason) -> Sentence {
+    if let Reason::Hot { .. } = reason {
+        let details = "The shard was hot in four reports in a row. Placement samples its keys to find the split that \
+                       halves the load.";
+        return Sentence::new(
+            Topic::IsHot,
+            format!("**{shard}** is hot: it serves {reason}."),
+            details,
+        )
+        .in_tikv("AutoSplitController, split.qps-threshold");
+    }
+    let details = "Placement splits it in the middle. A small shard moves and recovers quickly.";
+    Sentence::new(Topic::IsLarge, format!("**{shard}** is large: it has {reason}."), details)
+        .in_tikv("region-max-keys")
 }
 
 pub(super) fn split(Cut { parent, child, key }: Cut, step: SplitStep) -> Sentence {
@@ -25,10 +42,10 @@ pub(super) fn split(Cut { parent, child, key }: Cut, step: SplitStep) -> Sentenc
     match step {
         SplitStep::Proposed => Sentence::new(
             Topic::ProposeSplit,
-            "The split is **one entry** (✂) in the log, like any write.",
+            "Placement orders a split: **one entry** (✂) in the log, like any write.",
             format!(
-                "The entry holds no data. It only says that the keys from {key} on belong to a new shard, {child}. \
-                 It counts only once a majority has stored it."
+                "Placement is the scheduler that decides where shards live. The entry holds no data. It only says that the keys from {key} on \
+                 belong to a new shard, {child}. It counts only once a majority has stored it."
             ),
         )
         .with_names(("raft.client_write(Proposal::Split)", "client_write"), "AdminCmd BatchSplit")
@@ -62,9 +79,9 @@ pub(super) fn split(Cut { parent, child, key }: Cut, step: SplitStep) -> Sentenc
         .with_names(("Raft::new(…), then raft.trigger().elect(false)", "Raft::new"), "RAFT_INIT_LOG_TERM, maybe_campaign")
         .depends_on(Deviation::FirstTerm)
         .shows(Subject::Votes(child, node)),
-        SplitStep::WritePassed(client, shard, index) => Sentence::new(
+        SplitStep::WritePassed(client, key, shard, index) => Sentence::new(
             Topic::WritePasses,
-            format!("A write from client {} **gets through the split** without a retry.", client.0),
+            format!("Client {} has an old map, but its write to key {key} **gets through**.", client.0),
             format!(
                 "The client still names the old epoch, the version of the range. The leader knows the new one, and \
                  corrects the write. So {parent} never pauses, and writes for {child} wait on this node for its election. \
@@ -73,8 +90,10 @@ pub(super) fn split(Cut { parent, child, key }: Cut, step: SplitStep) -> Sentenc
         )
         .with_names(("raft.client_write(operation)", "client_write"), "")
         .depends_on(Deviation::SplitWrites)
+        .of_client(client)
         .shows(Subject::Entry(shard, Which::At(index))),
-        SplitStep::RouteRefused(reroute) => clients::reroute(reroute),
+        SplitStep::Refusing(client, key, node) => hops::moved_key(node, parent, client, key).follows(client),
+        SplitStep::Rerouted(reroute) => clients::reroute(reroute),
         SplitStep::Done { left, right } => Sentence::new(
             Topic::TwoShards,
             format!("**{parent}** now has keys {}, and **{child}** has {}.", keys(left), keys(right)),
@@ -90,23 +109,26 @@ pub(super) fn split(Cut { parent, child, key }: Cut, step: SplitStep) -> Sentenc
 pub(super) fn relocation(shard: ShardId, step: MoveStep) -> Sentence {
     match step {
         MoveStep::Requested { voters, learners } => {
-            let text = format!("The placement scheduler will **put** {shard} on {}.", members(voters, learners));
+            let text = format!("Placement will **put** {shard} on {}.", members(voters, learners));
             Sentence::new(Topic::MoveRequested, text, PLACEMENT)
         }
         MoveStep::TransferRequested(node) => {
-            let text = format!("The placement scheduler will make {node} the **leader** of {shard}.");
+            let text = format!("Placement will make {node} the **leader** of {shard}.");
             Sentence::new(Topic::TransferRequested, text, PLACEMENT)
         }
-        MoveStep::Balancing { from, to, is_replica } => {
-            let what = if is_replica { "a replica" } else { "the leader" };
-            let text = format!("To **balance** the nodes, {what} of {shard} moves from {from} to {to}.");
-            Sentence::new(Topic::Balancing, text, PLACEMENT)
+        MoveStep::Balancing { from, to, is_replica, reason } => {
+            let what = if is_replica { "A replica" } else { "The leader" };
+            let details = format!(
+                "Placement compares the reports of the nodes, and has chosen a move from {from} to {to}. \
+                 It evens out the load first, then the number of leaders, and then that of replicas."
+            );
+            Sentence::new(Topic::Balancing, format!("{reason}. **{what}** of {shard} moves."), details)
                 .in_tikv("balance-hot-region, balance-region")
                 .shows(Subject::Log(shard)).on([from, to])
         }
         MoveStep::Created(node) => Sentence::new(
             Topic::Room,
-            format!("**{node}** creates an empty replica of {shard}, to join as a **learner**."),
+            format!("Placement adds **{node}** to {shard} as a **learner**, with an empty replica."),
             "A learner receives the log but does not vote. A node creates the replica when the first message for \
              it arrives. Its id is new, even if the node had a replica of this shard before.",
         )
@@ -132,8 +154,8 @@ pub(super) fn relocation(shard: ShardId, step: MoveStep) -> Sentence {
         .on(nodes.iter()),
         MoveStep::Promoting(nodes) => Sentence::new(
             Topic::Promote,
-            format!("To let {nodes} vote, a **membership entry** (⚙) needs **two majorities**."),
-            "Placement, the cluster's scheduler, orders this once the learners have caught up. The entry starts a joint consensus: each \
+            format!("Placement promotes {nodes}. That **entry** (⚙) needs **two majorities**."),
+            "Placement orders this once the learners have caught up. The entry starts a joint consensus: each \
              decision needs a majority of the old voters and a majority of the new ones.",
         )
         .with_names(MEMBERSHIP, "EnterJoint")
@@ -167,7 +189,7 @@ pub(super) fn relocation(shard: ShardId, step: MoveStep) -> Sentence {
         .on([from, to]),
         MoveStep::Removed(nodes) => Sentence::new(
             Topic::Remove,
-            format!("A membership change (⚙) **removes** {nodes} from {shard}."),
+            format!("Placement **removes** {nodes} from {shard}, with another entry (⚙)."),
             "Removing voters takes another joint consensus. A removed replica gets no more entries, and its node \
              deletes it once it learns of the removal.",
         )
@@ -200,7 +222,7 @@ pub(super) fn merge(left: ShardId, right: ShardId, index: u64, step: MergeProgre
     match step {
         MergeProgress::Started => Sentence::new(
             Topic::MergeStart,
-            format!("The placement scheduler begins to **merge** {right} into {left}."),
+            format!("Placement begins to **merge** {right} into {left}."),
             format!(
                 "Even an idle shard costs heartbeats and memory. If {right} is on other nodes than {left}, it moves \
                  there first."
@@ -227,7 +249,7 @@ pub(super) fn merge(left: ShardId, right: ShardId, index: u64, step: MergeProgre
             "**Every** replica has confirmed the freeze.",
             "A majority would not be enough, because each node will use its own copy.",
         )
-        .shows(Subject::Entry(right, Which::At(index))),
+        .shows(Subject::Log(right)),
         MergeProgress::AbsorbProposed => Sentence::new(
             Topic::MergeDecide,
             format!("The leader of {left} proposes one entry that **absorbs** {right}."),
@@ -261,7 +283,7 @@ fn members(voters: Nodes, learners: Nodes) -> String {
 pub(super) fn drain(node: NodeId, step: &DrainStep) -> Sentence {
     let (text, details) = match step {
         DrainStep::Started => (
-            format!("The placement scheduler will **drain** {node}."),
+            format!("Placement will **drain** {node}."),
             "It moves all leaderships and replicas to other nodes, while the shards keep serving."
                 .into(),
         ),

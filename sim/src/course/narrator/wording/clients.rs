@@ -29,7 +29,7 @@ pub(super) fn request(newest: &Exchange, step: RequestStep) -> Sentence {
         }
         RequestStep::Answered => answer(newest),
     };
-    sentence.shows(Subject::Key(newest.key))
+    sentence.of_client(newest.client).shows(Subject::Key(newest.key))
 }
 
 pub(super) fn written(exchange: Exchange) -> Sentence {
@@ -46,15 +46,15 @@ pub(super) fn written(exchange: Exchange) -> Sentence {
         .shows(Subject::Key(exchange.key))
 }
 
-pub(super) fn reroute(Reroute { client, version }: Reroute) -> Sentence {
+pub(super) fn reroute(Reroute { client, shard }: Reroute) -> Sentence {
     Sentence::new(
         Topic::StaleRoute,
-        format!("An **old route** is refused. Client {} updates it and retries.", client.0),
-        "A route is a client's cached key range of a shard, with its version. A split or a merge raises the version, \
-         and a request with the old one has no effect. Reads are always refused, but the leader that has made a split can correct a write.",
+        format!("Client {} replaces its **old route** with one to {shard}, and retries.", client.0),
+        "A route is one range in a client's map, with its shard, epoch and leader. A split or a merge raises the epoch, so \
+         the client can tell which of two routes is newer. A refused request has had no effect.",
     )
-    .in_tikv("EpochNotMatch")
-    .shows(Subject::Routes(client, version))
+    .in_tikv("RegionCache, OnRegionEpochNotMatch")
+    .follows(client)
 }
 
 pub(super) fn load(is_on: bool) -> Sentence {

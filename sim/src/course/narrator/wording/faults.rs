@@ -9,7 +9,7 @@ use crate::course::topic::Topic;
 use crate::phase::PhasePlan;
 use shardscope_core::event::{EntryKind, PlacementStep, Refusal};
 use shardscope_core::id::{NodeId, ShardId};
-use shardscope_core::placement::{NodeState, RequestResult};
+use shardscope_core::placement::RequestResult;
 use shardscope_core::raft::types::Entry;
 use shardscope_core::traffic::MessageKind;
 
@@ -173,14 +173,6 @@ pub(super) fn background(step: Background) -> Sentence {
         .with_names(("Config::snapshot_policy", "Config::snapshot_policy"), "CompactLog")
         .shows(Subject::Log(shard))
         .about(shard),
-        Background::Hot(shard) => Sentence::new(
-            Topic::IsHot,
-            format!("**{shard}** is hot: its clients wait in **one queue**."),
-            "The shard was hot in four reports in a row. Placement samples its keys to find the split that halves \
-             the load.",
-        )
-        .in_tikv("AutoSplitController, split.qps-threshold")
-        .about(shard),
         Background::Woke(shard) => Sentence::new(
             Topic::Woke,
             format!("A request **wakes** {shard}, which starts from its disk."),
@@ -219,15 +211,27 @@ pub(super) fn setback(shard: ShardId, setback: &Setback) -> Sentence {
         .in_tikv("RollbackMerge"),
         Setback::LearnerGivenUp(node) => Sentence::new(
             Topic::LearnerGivenUp,
-            format!("The placement scheduler **gives up** on {node}, a slow learner of {shard}."),
+            format!("Placement **gives up** on {node}, a slow learner of {shard}."),
             "Placement removes the learner. It may try the same node again later, with a new replica.",
         ),
-        Setback::Replacing { lost, state, spare } => Sentence::new(
+        Setback::Replacing { reason, spare } => Sentence::new(
             Topic::Replacing,
-            format!("{lost} {}. The scheduler **replaces** it with {spare} in {shard}.", trouble(*state)),
+            format!("{reason}. Placement **replaces** it with {spare} in {shard}."),
             "The new replica gets the data and a vote first. Then the old one is removed.",
         )
         .in_tikv("max-store-down-time"),
+        Setback::PlacementDown => Sentence::new(
+            Topic::PlacementDown,
+            format!("Without placement, the change of {shard} **pauses** after this step."),
+            "An order that has already left still takes effect. Every step leaves the shard in a safe state, and clients \
+             need placement only for lookups. Its disk keeps the target.",
+        ),
+        Setback::PlacementBack => Sentence::new(
+            Topic::PlacementBack,
+            format!("Placement finds the unfinished change of {shard} **on its disk**, and goes on."),
+            "It has forgotten which orders it gave. It asks the leader for the shard's members, compares them with the \
+             target, and orders the next step. Each order names an epoch, so a repeated one has no effect.",
+        ),
         Setback::Refused(step, why) => {
             let step = match step {
                 PlacementStep::Promote { nodes } => format!("give {} a vote", Nodes::of(nodes)),
@@ -263,14 +267,5 @@ pub(super) fn setback(shard: ShardId, setback: &Setback) -> Sentence {
             format!("The change of {shard} is **stuck** for now."),
             format!("Placement has stored the request, and continues when it can. It reports: “{note}”."),
         ),
-    }
-}
-
-/// Why a replica on a node in this state is replaced.
-fn trouble(state: NodeState) -> String {
-    if state < NodeState::Draining {
-        "does not answer its leader".into()
-    } else {
-        state.to_string()
     }
 }

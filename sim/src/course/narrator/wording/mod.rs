@@ -1,9 +1,11 @@
 //! Gives each step its words and its subject. A step has the same sentence in a phase, in a scenario and after a command.
 
+mod catch_up;
 mod changes;
 mod clients;
 mod elections;
 mod faults;
+mod hops;
 mod phases;
 mod serving;
 
@@ -16,7 +18,7 @@ use crate::course::stage::Subject;
 use crate::course::topic::Topic;
 use crate::view::CaptionView;
 pub(super) use phases::{FIGURES, of_phase, script_waits};
-use shardscope_core::id::{NodeId, ShardId};
+use shardscope_core::id::{ClientId, NodeId, ShardId};
 use shardscope_core::raft::types::Entry;
 use shardscope_core::runtime::Time;
 
@@ -36,6 +38,8 @@ pub(super) struct Sentence {
     pub(super) names: (Call, &'static str),
     pub(super) shard: Option<ShardId>,
     pub(super) nodes: Nodes,
+    /// The client whose map the stage shows.
+    pub(super) client: Option<ClientId>,
     /// `None` keeps the subject of the sentence before it.
     pub(super) subject: Option<Subject>,
     /// The entries that are the subject. The logs may lose them.
@@ -67,6 +71,7 @@ impl Sentence {
             names: (("", ""), ""),
             shard: None,
             nodes: Nodes::default(),
+            client: None,
             subject: Some(Subject::Load),
             entries: Vec::new(),
             hold: Hold::After(Duration::ZERO),
@@ -103,6 +108,15 @@ impl Sentence {
 
     fn on(self, nodes: impl IntoIterator<Item = NodeId>) -> Self {
         Self { nodes: nodes.into_iter().collect(), ..self }
+    }
+
+    fn of_client(self, client: ClientId) -> Self {
+        Self { client: Some(client), ..self }
+    }
+
+    /// Shows a client's map, while its message travels.
+    fn follows(self, client: ClientId) -> Self {
+        self.of_client(client).shows_in_flight(Subject::Routes(client))
     }
 
     fn shows(self, subject: Subject) -> Self {
@@ -144,6 +158,11 @@ pub(super) fn of(step: &Step) -> Sentence {
         }
         Step::Drain(node, ref step) => changes::drain(node, step),
         Step::Request(ref exchange, step) => clients::request(exchange, step),
+        Step::Hop(client, key, ref hop) => hops::hop(client, key, hop).follows(client),
+        Step::CatchUp(node, shard, step) => {
+            catch_up::catch_up(node, shard, step).about(shard).on([node])
+        }
+        Step::Overloaded(shard, reason) => changes::overloaded(shard, reason).about(shard),
         Step::Drop(flight, step) => faults::dropped(flight, step).about(flight.shard),
         Step::Write(shard, ref entry, step) => serving::write(shard, entry, step).about(shard),
         Step::Confirming(shard, node) => serving::confirming(shard, node).about(shard),
