@@ -101,8 +101,9 @@ impl StepChecker {
             Err(why) => self.check.failures.push(format!("{}: {why}", run.time())),
         }
         let steps = commentary.steps;
-        for step in steps.iter().filter(|step| !step.topic.is_empty()) {
-            if !self.ids.insert(step.caption.id.clone()) {
+        for step in &steps {
+            // A statement can stand in for a step under its id. When the step returns, its moment has passed.
+            if !self.ids.insert(step.caption.id.clone()) || step.topic.is_empty() {
                 continue;
             }
             let told = ToldStep {
