@@ -119,6 +119,11 @@ fn a_follower_that_returns_right_after_the_split_has_missed_it_too() {
 fn placement_tells_a_replica_that_has_missed_its_removal() {
     let prelude = "crash n3; move shard_b n4 n5; wait 4 s";
     assert_topics(&told(2, 7, prelude, "restart n3; wait 5 s"), "told-removed late-destroy");
+    // This node has missed the split too.
+    let prelude = "crash n3; split shard_a 101; after 300 ms move shard_b n4 n5; wait 4 s";
+    let told = told(1, 7, prelude, "restart n3; wait 5 s");
+    assert_topics(&told, "late-snapshot");
+    assert_topics(&told, "told-removed late-destroy");
 }
 
 #[test]
@@ -176,7 +181,8 @@ fn keys_turn_red_if_no_replica_has_them_or_two_serve_them() {
 
 #[test]
 fn maps_and_their_sentences_stay_true_under_random_commands() {
-    command_at_random(1..=6);
+    // Seeds 95 and 139 have a very old route during a split, and an ending that a statement replaces at once.
+    command_at_random((1..=4).chain([95, 139]));
 }
 
 #[test]

@@ -12,6 +12,7 @@ import {
   placement,
   reachPhase,
   runPhases,
+  select,
   stepUntil,
   test,
 } from './scope.js';
@@ -83,9 +84,9 @@ test('the keyboard crashes placement during a move, which goes on after its rest
 test('an old route after a move is refused, looked up and retried', async ({ page }) => {
   await open(page);
   await runPhases(page, 4);
-  await page.locator('.range').last().click();
-  await page.locator('#key').fill('150');
-  await button(page, 'Read').click();
+  await select(page, 'client:1');
+  await expect(mapOf(page, 'c1').locator('.outdated')).toBeVisible();
+  await button(page, 'Try its old route').click();
   await expect(page.locator('#headline')).toContainText(/^Key 150 is/);
   await expect(mapOf(page, 'c1').last()).toHaveAttribute('data-leader', 'n4');
   await sentence(page, /^n1 refuses client 1: key 150/).click();

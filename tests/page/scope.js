@@ -175,7 +175,7 @@ export async function sharedLink(page) {
  * @param {string} pick such as `node:2`
  */
 export async function select(page, pick) {
-  await page.locator(`[data-pick="${pick}"]`).click();
+  await page.locator(`[data-pick="${pick}"]:not(.heat)`).click();
 }
 
 /**

@@ -73,16 +73,14 @@ function duringPhase({ playing, commentary, events }, { phase, timeNs }, remedie
  * @returns {Action | null}
  */
 function betweenPhases(state, view, remedy) {
-  const { playing, commentary, sceneDetails } = state;
+  const { playing, commentary } = state;
   // A remedy at once would skip the election.
   if (playing && commentary && view.incidents.some((it) => awaitsRecovery(it, state)))
     return toResult(state);
   // Splits and moves need placement and a quorum, so offer no next phase without them.
   const next = remedy && (view.placementDown || lacksQuorum(state)) ? null : nextPhaseOf(state);
   if (!next) return remedy ? fix(remedy) : commentary?.owesAnswer ? toResult(state) : null;
-  // Placement splits no shard that it is still changing.
-  const isMoving = (sceneDetails?.destinations.length ?? 0) > 0;
-  if (!remedy && commentary?.owesAnswer && (!playing || isMoving)) return toResult(state);
+  if (!remedy && commentary?.owesAnswer) return toResult(state);
   const cut = ownCutOf(state);
   const about = cut === null ? next.about : `Split the shard at key ${cut}`;
   return { type: 'phase', label: 'Next phase', about };

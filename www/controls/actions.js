@@ -205,6 +205,16 @@ const ACTIONS = {
   ],
   placement: faultActions('placement'),
   client: [
+    [
+      'Try its old route',
+      'Let this client read a key for which its map is outdated',
+      ({ id }, { view }) => [
+        { type: 'client', number: id },
+        { type: 'read', key: outdatedKeyOf(view, id) ?? 0 },
+      ],
+      ({ view }, { id }) =>
+        outdatedKeyOf(view, id) === undefined && 'Its map is right about every key',
+    ],
     ['Stop load', 'Clients send no more requests', () => ({ type: 'load', on: false })],
     [
       'Start load',
@@ -309,6 +319,15 @@ export function buttonsFor(view, selection, details) {
     const command = /** @type {Command} */ (all.pop());
     return { id: begin[0], label, title, before: all, command, reason };
   });
+}
+
+/**
+ * A key that is no longer where a client's map has it.
+ * @type {(view: View, client: number) => number | undefined}
+ */
+function outdatedKeyOf({ clients }, client) {
+  const [keys] = clients.find(({ id }) => id === client)?.routes.flatMap((it) => it.outdated) ?? [];
+  return keys && Math.floor((keys[0] + keys[1]) / 2);
 }
 
 /**

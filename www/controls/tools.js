@@ -43,8 +43,8 @@ export class Tools {
   update(state) {
     const { view, selection, commands, isDetailed, sceneDetails, commentary, dragged } = state;
     if (!view) return;
-    const all = buttonsFor(view, selection, sceneDetails).filter(({ command }) =>
-      commands.includes(command.type),
+    const all = buttonsFor(view, selection, sceneDetails).filter(({ before, command }) =>
+      [...before, command].every(({ type }) => commands.includes(type)),
     );
     const areFew = all.length <= TOOLS_MAX + 1;
     this.root.toggleAttribute('hidden', all.length === 0 || dragged !== null);

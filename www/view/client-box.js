@@ -1,7 +1,6 @@
 // The clients that have a box: those of a lesson or of a run without load, with their latest requests, and the one below
 // the queues that the reader or the headline has chosen. Where shards matter, each shows its map. Part of the scene.
 
-import { nodeAtEnd } from '../model/selection.js';
 import { nothing, svg } from '../vendor/lit-html.js';
 import { MAP_HEIGHT } from './heights.js';
 import { drawMap } from './map.js';
@@ -60,11 +59,10 @@ function activityOf({ id, target }, view, { requests }, focus) {
   const reply = view.messages.find(({ to }) => to === `c${id}`);
   const words = focus?.labels.find(([message]) => message === reply?.id)?.[1];
   if (reply && words) return `gets “${words}” from ${reply.from}`;
-  const asksPlacement = view.messages.some(
-    ({ from, to }) => from === `c${id}` && !nodeAtEnd(view, to),
-  );
-  const asked = asksPlacement ? 'placement' : `n${target}`;
-  return request ? `asks ${target ? `${asked} ` : ''}for key ${request.key}` : '';
+  const lookup = view.messages.find(({ from, kind }) => from === `c${id}` && kind === 'placement');
+  if (!request) return '';
+  if (lookup) return `asks ${lookup.to} where key ${request.key} is`;
+  return `asks ${target ? `n${target} ` : ''}for key ${request.key}`;
 }
 
 /** @type {(content: Content, box: Box, view: View, geometry: Geometry, state: State) => unknown} */

@@ -168,7 +168,7 @@ const DESCRIPTIONS = {
           'waits for',
           pending ? pending + (attempts > 1 ? `, attempt ${attempts}` : '') : 'nothing',
         ],
-        ['latency', latencyNs > 0 ? span(latencyNs) : 'no answer yet'],
+        ['latency', latencyNs > 0 ? span(latencyNs) : 'no recent answer'],
         ['runs', home === null ? 'on its own machine' : `on the machine of ${nodeName(home)}`],
         [
           'done',

@@ -221,7 +221,8 @@ export class Scene {
         animates,
       );
       this.targets.update(view, geometry, state);
-      this.log.update(logs, focus?.quorums ?? [], view, geometry);
+      const open = logs.filter(({ shard }) => geometry.size.logShards.includes(shard));
+      this.log.update(open, focus?.quorums ?? [], view, geometry);
       this.queues.update(view, geometry, state, animates);
       const isOpen = geometry.clientBox && (this.call ?? this.request);
       renderSvg(
@@ -303,6 +304,11 @@ export class Scene {
     // So does placement in a lesson, unless the sentence is about maps.
     if (size.hasPlacement && !size.hasBar && !focus?.isAboutMaps && height < least.height) {
       size.hasPlacement = false;
+      least = new Geometry(size);
+    }
+    // Two logs give way to the keys and the clients.
+    if (size.logShards.length > 1 && height / least.height < leastShrink) {
+      Object.assign(size, { logShards: [], hasLabels: false });
       least = new Geometry(size);
     }
     const allowed = (/** @type {number} */ ratio) =>

@@ -13,12 +13,15 @@ import { fitting } from './measure.js';
 export const STONE = 'M-.7 1V-.3a.7.7 0 0 1 1.4 0V1z';
 
 /**
- * Without details, a source shows only the replicas that were destroyed a moment ago.
+ * Without details, a source shows only the replicas that were destroyed a moment ago. A reader who builds a layout needs
+ * the empty places instead.
  * @param {View} view
  * @param {State} state
  * @returns {Tombstone[]}
  */
-export function tombstonesOf(view, { sceneDetails }) {
+export function tombstonesOf(view, state) {
+  const { sceneDetails, activity } = state;
+  if (activity.stage(state).isBuilding) return [];
   if (sceneDetails?.replicas.length) return sceneDetails.tombstones;
   return view.replicas.flatMap((it) => (it.role === 'tombstone' ? { ...it, refuses: null } : []));
 }

@@ -160,7 +160,7 @@ impl Claim<'_> {
                         && it.to == format!("n{on}")
                         && it.summary.contains("destroy")
                 };
-                let own = self.replica(of, on)?.id;
+                let own = self.replica(of, on).map_or(u64::MAX, |it| it.id);
                 let has_newer = || {
                     self.events().any(|it| matches!(it, EventKind::MembershipApplied { descriptor, .. }
                     if descriptor.shard.0 == of && descriptor.members.iter().any(|it| it.node.0 == on && it.replica.0 > own)))
@@ -168,7 +168,17 @@ impl Claim<'_> {
                 self.sent_now().any(tells) && (!is_member() || has_newer())
             }
             "late-destroy" => {
-                here().any(|it| it.name() == "replica_destroyed" && it.shard() == Some(ShardId(of)))
+                let gone = here().find_map(|it| match *it {
+                    EventKind::ReplicaDestroyed { shard, replica, .. } if shard.0 == of => {
+                        Some(replica)
+                    }
+                    _ => None,
+                })?;
+                let had_data = self.events().any(|it| {
+                    matches!(*it, EventKind::ReplicaStarted { replica, range: Some(_), .. }
+                        | EventKind::SnapshotInstalled { replica, .. } if replica == gone)
+                });
+                had_data != self.text.contains("no data")
             }
             "tombstone-refuses" => {
                 let ends = (format!("n{on}"), format!("n{}", self.nodes[1]));

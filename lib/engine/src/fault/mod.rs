@@ -98,8 +98,8 @@ faults! {
     Isolation { node } {
         effects: [BreaksLinks, Isolates, SurvivesCrash],
         name: "cut off",
-        active: format!("**{node}** has lost contact with the others"),
-        over: format!("**{node}** reaches the others again"),
+        active: format!("**{node}** has lost contact with the other nodes"),
+        over: format!("**{node}** reaches the other nodes again"),
         inject: None,
         repair: None,
         remedy: None,

@@ -9,10 +9,9 @@ use crate::cluster::Cluster;
 use crate::observer::MISSED_AFTER;
 use shardscope_core::event::{Event, EventKind};
 use shardscope_core::id::{NodeId, ReplicaId, ShardId};
-use shardscope_core::key::Descriptor;
+use shardscope_core::key::{Descriptor, Epoch};
 use shardscope_core::message::{Message, PlacementOrder};
 use shardscope_core::raft::message::RaftReply;
-use shardscope_core::raft::rows::is_initialized;
 use shardscope_core::runtime::Time;
 use shardscope_core::traffic::Endpoint;
 
@@ -99,12 +98,14 @@ impl Latecomers {
                 self.note_members(node, descriptor, cluster);
                 return None;
             }
-            EventKind::ReplicaDestroyed { node, shard, replica: gone, .. } => {
+            EventKind::ReplicaDestroyed { node, shard, replica: gone, epoch } => {
                 self.tombstones.truncate(DEBTS_MAX - 1);
                 self.tombstones.insert(0, (node, shard));
                 let is_own = |it| matches!(it, Missed::Removal { replica, .. } if replica <= gone);
                 let is_late = self.settle(node, shard, now, is_own);
-                (node, shard, is_late.then_some(CatchUpStep::Destroyed)?)
+                // A node that has missed the split too has never had this replica.
+                let had_data = epoch != Epoch::default();
+                (node, shard, is_late.then_some(CatchUpStep::Destroyed { had_data })?)
             }
             EventKind::DiskLost { node } => {
                 self.debts.retain(|it| it.node != node);
@@ -164,11 +165,8 @@ impl Latecomers {
         for gone in old.filter(|old| applied.members.iter().all(|it| it.replica != old.replica)) {
             let (node, shard, replica) = (gone.node, applied.shard, gone.replica);
             self.debts.retain(|it| (it.node, it.shard) != (node, shard));
-            // A node that has missed the split too has no replica to destroy.
-            if cluster.node(node).is_ok_and(|it| is_initialized(it.disk(), replica)) {
-                let late_from = late_from(shard, by, node, cluster);
-                self.owe(node, shard, late_from, Missed::Removal { replica, is_told: false });
-            }
+            let late_from = late_from(shard, by, node, cluster);
+            self.owe(node, shard, late_from, Missed::Removal { replica, is_told: false });
         }
     }
 

@@ -34,6 +34,8 @@ pub(super) struct Split {
     /// The first client that was refused for a key that has moved, and whether it has corrected its route.
     refused: Option<(ClientId, bool)>,
     has_passed_write: bool,
+    /// The client of that write. Its refusal would seem to be about the same request.
+    writer: Option<ClientId>,
     /// The clients that may know the new version: a bit for each id, modulo 64.
     informed: u64,
 }
@@ -79,8 +81,13 @@ impl Split {
                 id,
                 from: Endpoint::Node(node),
                 to: Endpoint::Client(client),
+                shard: Some(named),
                 ..
-            } if self.has_leader && self.refused.is_none() => {
+            } if named == cut.parent
+                && self.has_leader
+                && self.refused.is_none()
+                && self.writer != Some(client) =>
+            {
                 let key = cluster?.clients.get(client.position())?.activity().pending?.key;
                 cluster?.read_message(id, |it| names(&it.payload, cut.child).then_some(()))?;
                 self.refused = Some((client, false));
@@ -99,6 +106,7 @@ impl Split {
                     && self.informed & (1 << (client.0 % 64)) == 0
                     && !std::mem::replace(&mut self.has_passed_write, true) =>
             {
+                self.writer = Some(client);
                 SplitStep::WritePassed(client, key, shard, at)
             }
             // The election can end before the last healthy replica has split.

@@ -184,7 +184,9 @@ pub(crate) enum CatchUpStep {
     SecondSnapshot(KeyRange),
     /// The message with this id tells it of its removal.
     Told(u64),
-    Destroyed,
+    Destroyed {
+        had_data: bool,
+    },
     /// Its tombstone refuses a message of this node, with the reply that has this id.
     Refuses(NodeId, u64),
 }

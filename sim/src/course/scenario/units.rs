@@ -105,9 +105,9 @@ pub(crate) fn lesson_about(topic: Topic) -> Option<(&'static str, &'static str)>
         T::Written => "why-serial",
         T::HalfLost | T::Start => "why-three",
         T::Promote | T::Joint | T::LeaveJoint => "why-joint",
-        T::StaleRoute | T::Refusal | T::Lookup | T::Retry => "why-route",
+        T::StaleRoute | T::Refusal | T::Lookup | T::Retry | T::WritePasses => "why-route",
         T::ApplySplit => "why-epoch",
-        T::Split => "why-atomic-split",
+        T::Split | T::LateSplit => "why-atomic-split",
         _ => return None,
     };
     CourseUnit::of_run(name).map(|it| (it.name, it.title))

@@ -43,16 +43,20 @@ pub(super) fn catch_up(node: NodeId, shard: ShardId, step: CatchUpStep) -> Sente
         .shows(Subject::Ranges(shard, shard)),
         CatchUpStep::Told(id) => Sentence::new(
             Topic::ToldRemoved,
-            format!("**Placement** tells {node} that its replica of {shard} was removed."),
+            format!("**Placement** tells {node} that it was removed from {shard}."),
             "The leader sends nothing to a removed replica, so Raft never tells it. Placement remembers the replica \
-             until its node has destroyed it. Meanwhile it can do no harm, because no voter would elect it.",
+             until its node has destroyed it. Meanwhile it can do no harm, because no voter would elect it. A wall \
+             between nodes does not stop placement's messages.",
         )
         .in_tikv("ValidatePeer")
         .shows_in_flight(Subject::Notice(id)),
-        CatchUpStep::Destroyed => Sentence::new(
+        CatchUpStep::Destroyed { had_data } => Sentence::new(
             Topic::LateDestroy,
-            format!("{node} **deletes** its outdated replica of {shard}, and keeps a tombstone."),
-            "The tombstone remembers the replica's id, so that a late message cannot create it again.",
+            match had_data {
+                true => format!("{node} **deletes** its outdated replica of {shard}, and keeps a tombstone."),
+                false => format!("{node} has no data of {shard} to delete, but keeps a **tombstone**."),
+            },
+            "The tombstone remembers the replica's id, so that a late message cannot create that replica.",
         )
         .in_tikv("PeerState::Tombstone")
         .shows(Subject::Ranges(shard, shard)),
