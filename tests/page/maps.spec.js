@@ -100,6 +100,20 @@ test('an old route after a move is refused, looked up and retried', async ({ pag
   await expect(page.locator('.client[data-subject]')).toHaveClass(/hue-1/);
 });
 
+test('a replica that has missed its removal is told, and leaves a tombstone', {
+  tag: '@nightly',
+}, async ({ page }) => {
+  await open(page);
+  await runPhases(page, 3);
+  await button(page, 'Crash n3').click();
+  await button(page, 'Play').waitFor();
+  await runPhases(page, 4);
+  await expect(page.locator('.chip.outdated')).toHaveAccessibleName(/shard_b on n3.*removed/);
+  await button(page, 'Restart n3').click();
+  await sentence(page, /^n3 deletes its outdated replica/).click();
+  await expect(page.locator('[data-testid=tombstone][data-node=n3]')).toContainText('tombstone');
+});
+
 test('an opened request shows what the replica has compared', async ({ page }) => {
   await open(page, '?speed=100#scenario=why-route');
   await stepUntil(page, async () => (await page.locator('.dot.refused').count()) > 0);

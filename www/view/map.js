@@ -14,13 +14,24 @@ import { partOf } from './scale.js';
  * @param {Route[]} routes
  * @param {Box} box
  * @param {View} view
- * @param {{ leaderWord: string, introduces?: boolean }} how `introduces` explains the only shard, and keeps its middle free
+ * @param {{ leaderWord: string, introduces?: boolean, covered?: [number, number][] }} how `introduces` explains the only
+ *   shard, and keeps its middle free. No words stand on the `covered` keys.
  */
-export function drawMap(owner, routes, box, view, { leaderWord, introduces = false }) {
+export function drawMap(
+  owner,
+  routes,
+  box,
+  view,
+  { leaderWord, introduces = false, covered = [] },
+) {
   const x = (/** @type {number} */ key) => box.x + partOf(view, key) * box.w;
   const drawRange = (/** @type {Route} */ route) => {
     const { shard, first, last, version, leader, stale, outdated } = route;
-    const [left, w, name] = [x(first), x(last + 1) - x(first), shardName(view, shard)];
+    const [left, full, name] = [x(first), x(last + 1) - x(first), shardName(view, shard)];
+    const w = Math.min(
+      full,
+      ...covered.flatMap(([from, to]) => (to < first ? [] : x(from) - left)),
+    );
     const margin = w < 200 ? 6 : 10;
     // A narrow range has room only for its letter.
     const hasName = widthOf(name, 13, true) <= w - 2 * margin;
@@ -40,11 +51,11 @@ export function drawMap(owner, routes, box, view, { leaderWord, introduces = fal
     const y = box.y + box.h / 2 + 4.5;
     return svg`<g class="map ${hue(shard)}" role="img" aria-label=${label} data-testid="map" data-owner=${owner} data-shard=${name}
       data-first=${first} data-last=${last} data-leader=${node || nothing}>
-      <rect class="back" rx="4" x=${left + 0.5} y=${box.y + 0.5} width=${Math.max(1, w - 1.5)} height=${box.h - 1}></rect>
+      <rect class="back" rx="4" x=${left + 0.5} y=${box.y + 0.5} width=${Math.max(1, full - 1.5)} height=${box.h - 1}></rect>
       ${outdated.map(([from, to]) => svg`<rect class="outdated" x=${x(from) + 1} y=${box.y + 1} width=${Math.max(1, x(to + 1) - x(from) - 2.5)} height=${box.h - 2}></rect>`)}
       <text class="name" x=${start} y=${y}>${title}</text> <text class=${stale ? '' : 'soft'} x=${textX} y=${y}>${words}</text>
     </g>`;
   };
-  const seen = JSON.stringify([owner, routes, box, introduces, view.sleepingRanges]);
+  const seen = JSON.stringify([owner, routes, box, introduces, covered, view.sleepingRanges]);
   return guard([seen], () => routes.map(drawRange));
 }

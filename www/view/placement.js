@@ -24,18 +24,21 @@ export function drawPlacement(view, geometry, state) {
   const { size, bar, placement: box } = geometry;
   if (!size.hasPlacement && !size.hasBar) return nothing;
   const known = view.placementMap.length > 0 ? view.placementMap : trueMapOf(view);
+  const { orphaned = [], contested = [] } = state.sceneDetails ?? {};
   const isFirstView = size.hasBar && view.shards.length === 1 && !state.isDetailed;
   const map = drawMap(size.hasPlacement ? 'placement' : 'cluster', known, bar, view, {
     leaderWord: 'led by',
+    covered: [...orphaned, ...contested],
     introduces: isFirstView && view.incidents.length === 0 && view.phase.running === 0,
   });
-  if (!size.hasPlacement) return map;
+  const broken = drawBrokenKeys(orphaned, contested, view, geometry);
+  if (!size.hasPlacement) return [map, broken];
   const isChosen = state.selection.kind === 'placement';
   return svg`<g class="card placement ${view.placementDown ? 'down' : 'well'} ${isChosen ? 'chosen' : ''}">
     <rect class="back" rx="7" x=${box.x} y=${box.y} width=${box.w} height=${box.h} data-pick="placement:0"></rect>
     <rect class="veil" rx="7" x=${box.x} y=${box.y} width=${box.w} height=${box.h}></rect>
     ${drawHead(view, geometry, state)}
-  </g>${map}${drawBrokenKeys(view, geometry, state)}`;
+  </g>${map}${broken}`;
 }
 
 /**
@@ -127,12 +130,12 @@ function partsOf({ title, reason, steps, done, others }, isDown, room, size) {
 
 /**
  * Marks the keys that have no owner, or two.
+ * @param {[number, number][]} orphaned
+ * @param {[number, number][]} contested
  * @param {View} view
  * @param {Geometry} geometry
- * @param {State} state
  */
-function drawBrokenKeys(view, geometry, { sceneDetails }) {
-  const { orphaned = [], contested = [] } = sceneDetails ?? {};
+function drawBrokenKeys(orphaned, contested, view, geometry) {
   const { y, h } = geometry.bar;
   /** @type {(keys: [number, number], before: string, short: string) => unknown} */
   const draw = ([first, last], before, short) => {

@@ -296,21 +296,16 @@ export class Scene {
     const leastShrink =
       size.isPaper || (hasClient && size.mapsOf.length > 0) ? SHRINK_MIN / this.growth : SHRINK_MIN;
     let least = new Geometry(size);
-    // The variables give way to everything else.
-    if (size.hasVariables && height / least.height < leastShrink) {
-      size.hasVariables = false;
-      least = new Geometry(size);
+    const giveUp = (/** @type {Partial<typeof size>} */ parts, ratio = leastShrink) => {
+      if (height / least.height < ratio) least = new Geometry(Object.assign(size, parts));
+    };
+    if (size.hasVariables) giveUp({ hasVariables: false });
+    // The maps give way to a sentence about something else. In a lesson, placement does so before anything shrinks.
+    if (!focus?.isAboutMaps && !view.placementDown && (log || !size.hasBar)) {
+      if (size.hasPlacement) giveUp({ hasPlacement: false }, size.hasBar ? leastShrink : 1);
+      if (!hasClient && state.selection.kind !== 'client') giveUp({ mapsOf: [] });
     }
-    // So does placement in a lesson, unless the sentence is about maps.
-    if (size.hasPlacement && !size.hasBar && !focus?.isAboutMaps && height < least.height) {
-      size.hasPlacement = false;
-      least = new Geometry(size);
-    }
-    // Two logs give way to the keys and the clients.
-    if (size.logShards.length > 1 && height / least.height < leastShrink) {
-      Object.assign(size, { logShards: [], hasLabels: false });
-      least = new Geometry(size);
-    }
+    if (logs.length > 1) giveUp({ logShards: [], hasLabels: false });
     const allowed = (/** @type {number} */ ratio) =>
       ratio >= leastShrink && !least.pinsNodes ? ratio : 1;
     const shrink = Math.min(

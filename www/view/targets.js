@@ -3,11 +3,11 @@
 
 import { renderSvg } from '../dom.js';
 import { hue, nodeName } from '../format.js';
-import { heldPieces, moveOf, thirdReplicaOf } from '../model/moves.js';
+import { heldPieces, moveOf } from '../model/moves.js';
 import { nothing, repeat, svg } from '../vendor/lit-html.js';
 import { CROWN } from './chips.js';
 import { fitting } from './measure.js';
-import { tombstonesOf } from './tombstones.js';
+import { offerOf, tombstonesOf } from './tombstones.js';
 
 /** @import { Move } from '../model/moves.js' */
 /** @import { State, View } from '../types.d.ts' */
@@ -41,7 +41,7 @@ export class Targets {
     const tombstones = tombstonesOf(view, state);
     const boxOf = (/** @type {number} */ shard, /** @type {number} */ node) =>
       geometry.chip(node - 1, geometry.rowOf(shard));
-    const third = thirdReplicaOf(state);
+    const third = offerOf(state);
     const offersPlaces = !held && geometry.showsAllRows && state.commands.includes('move');
     const places = (offersPlaces ? view.shards : []).flatMap((shard) =>
       view.nodes

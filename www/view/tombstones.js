@@ -1,6 +1,7 @@
 // The tombstones of destroyed replicas. Each stands in the place of its replica, which can get a new one. Part of the scene.
 
 import { nodeName } from '../format.js';
+import { focusOf } from '../model/headline.js';
 import { heldPieces, thirdReplicaOf } from '../model/moves.js';
 import { shardName } from '../model/selection.js';
 import { nothing, repeat, svg } from '../vendor/lit-html.js';
@@ -27,12 +28,20 @@ export function tombstonesOf(view, state) {
 }
 
 /**
+ * The offer of a third replica. It would cover a tombstone, so it waits while the headline is about maps.
+ * @param {State} state
+ */
+export function offerOf(state) {
+  return focusOf(state)?.isAboutMaps ? null : thirdReplicaOf(state);
+}
+
+/**
  * @param {View} view
  * @param {Geometry} geometry
  * @param {State} state
  */
 export function drawTombstones(view, geometry, state) {
-  const [third, [held], { selection }] = [thirdReplicaOf(state), heldPieces(state), state];
+  const [third, [held], { selection }] = [offerOf(state), heldPieces(state), state];
   const draw = (/** @type {Tombstone} */ { shard, node, refuses }) => {
     const row = geometry.rowOf(shard);
     if (row < 0) return nothing;

@@ -289,7 +289,7 @@ impl ClusterHistory {
                 match r.from {
                     0 => format!("{} found at epoch {}", r.shard, r.to),
                     from if from == r.to => format!("new members or leader of {}", r.shard),
-                    from => format!("{} epoch {from} → {}", r.shard, r.to),
+                    from => format!("from epoch {from} to {} at epoch {}", r.shard, r.to),
                 }
             }),
             since_route_update_ns: activity.last_repair.map(|(at, _)| nanos(client.now.since(at))),
