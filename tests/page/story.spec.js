@@ -24,7 +24,7 @@ test('the sentences of a phase stay, and each one leads to its moment', {
   await open(page);
   await runPhases(page, 2);
   const [endNs, ends] = [await timeOf(page), await placement(page)];
-  await expect(sentences(page)).toHaveCount(7);
+  await expect(sentences(page)).toHaveCount(8);
   const [first, last] = [sentences(page).first(), sentences(page).last()];
   await expect(last).toHaveAttribute('aria-current', 'step');
   await first.click();
@@ -34,7 +34,7 @@ test('the sentences of a phase stay, and each one leads to its moment', {
   await expect.poll(() => timeOf(page)).toBeLessThan(endNs);
   // The scene is at that moment, too, and nothing of the story is lost.
   await expect(page.locator('.range')).toHaveCount(1);
-  await expect(sentences(page)).toHaveCount(7);
+  await expect(sentences(page)).toHaveCount(8);
   await expect(first).toHaveAttribute('aria-current', 'step');
   await page.keyboard.press('ArrowDown');
   await expect(sentences(page).nth(1)).toBeFocused();
@@ -101,7 +101,7 @@ test('every sentence can be read before the next one comes, even with late frame
   });
   await button(page, 'Next phase').click();
   await reachPhase(page, 2);
-  expect(await page.evaluate('seen.length')).toBe(7);
+  expect(await page.evaluate('seen.length')).toBe(8);
   await page.waitForTimeout(3000);
   // The run is fast just before an election, and the main button does not offer to skip that.
   await button(page, 'Crash n1').click();

@@ -91,6 +91,8 @@ function partsOf(size, { colW, isStacked, isClientBeside }, plan) {
     const fair = Math.max(least, between(low, high, height, 240, 720));
     return /** @type {Range} */ ([least, fair, fair]);
   };
+  /** The words of the gauges give way to a log or a client's map. */
+  const isCrowded = size.logShards.length + size.mapsOf.length > 0;
   const dotLines = Math.ceil(clients / dotsIn(colW));
   const dots = dotLines > DOT_LINES_MAX ? 0 : dotLines * DOT.step;
   const row = (/** @type {Size['rows'][number]} */ { shard, lines, isFolded }) => {
@@ -132,7 +134,7 @@ function partsOf(size, { colW, isStacked, isClientBeside }, plan) {
     // Room for the shard that a split will add.
     spareH:
       hasBar && size.rows.length === 1 && size.logShards.length === 0 ? [0, 0, 110] : NO_HEIGHT,
-    footH: many ? [4, 4, 4] : size.hasGauges ? [14, 22, 26] : [14, 16, 18],
+    footH: many ? [4, 4, 4] : size.hasGauges ? [isCrowded ? 14 : 19, 22, 26] : [14, 16, 18],
     queueH:
       clients === 0
         ? NO_HEIGHT

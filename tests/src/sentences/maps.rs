@@ -1,5 +1,6 @@
 //! Checks what the stage marks as outdated, its tombstones and placement's plan against the events.
 
+use std::cmp::Ordering;
 use std::collections::{BTreeMap, BTreeSet};
 
 use shardscope_sim::view::{MissedChange, RoleView, RouteView, View};
@@ -29,7 +30,7 @@ impl MapChecker {
         let now = event.time.as_nanos();
         match &event.kind {
             EventKind::SplitApplied { parent, child, .. } => {
-                [parent, child].into_iter().for_each(|it| self.store(it, now))
+                [parent, child].into_iter().for_each(|it| self.store(it, now));
             }
             EventKind::MergeApplied { merged, absorbed, .. } => {
                 self.store(merged, now);
@@ -37,7 +38,7 @@ impl MapChecker {
             }
             EventKind::MembershipApplied { descriptor, .. } => self.store(descriptor, now),
             EventKind::ReplicaStarted { replica, range: Some(_), .. } => {
-                _ = self.members.insert(replica.0)
+                self.members.insert(replica.0);
             }
             EventKind::ReplicaDestroyed { replica, .. } => _ = self.destroyed.insert(replica.0),
             EventKind::PlacementRestarted {} => self.map_while_down = None,
@@ -124,12 +125,12 @@ impl MapChecker {
             let order = replica.range.map(|(_, last)| last.cmp(&newest.range.last().0));
             let is_right = match replica.missed {
                 Some(MissedChange::Removal) => !self.is_member(replica.shard, replica.id),
-                Some(MissedChange::Split) => order.is_some_and(|it| it.is_gt()),
-                Some(MissedChange::Merge) => order.is_some_and(|it| it.is_lt()),
+                Some(MissedChange::Split) => order.is_some_and(Ordering::is_gt),
+                Some(MissedChange::Merge) => order.is_some_and(Ordering::is_lt),
                 None if is_removed => {
                     replica.range.is_none() || replica.epoch.1 == newest.epoch.conf_ver
                 }
-                None => order.is_none_or(|it| it.is_eq()) || view.time_ns < since_ns + LATE_NS,
+                None => order.is_none_or(Ordering::is_eq) || view.time_ns < since_ns + LATE_NS,
             };
             if !is_right {
                 return Err(format!("the mark of {replica:?} is wrong for {newest}"));

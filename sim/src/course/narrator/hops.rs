@@ -12,11 +12,14 @@ use shardscope_core::traffic::Endpoint;
 /// A request needs far fewer hops unless its shard is unavailable, and the outage is the news then.
 const HOPS_MAX: usize = 24;
 
+/// The kind of a hop, its peer, and the shard and epoch that it has named.
+type ToldHop = (Topic, Endpoint, Option<(ShardId, u64)>);
+
 #[derive(Default)]
 pub(super) struct Hops {
     pub(super) attempts: Attempts,
     /// The hops that were told of the current request. A client repeats them until it succeeds.
-    told: Vec<(Topic, Endpoint, Option<(ShardId, u64)>)>,
+    told: Vec<ToldHop>,
     /// The client whose current request has had an attempt.
     asking: Option<ClientId>,
 }

@@ -129,6 +129,12 @@ impl Requests {
             }
             _ => {}
         }
+        self.note_progress(event, cluster)
+    }
+
+    /// Follows the requests that are under way.
+    fn note_progress(&mut self, event: &Event, cluster: &Cluster) -> Option<Step> {
+        let is_alone = self.pending.len() == 1;
         for request in self.pending.iter_mut().filter(|it| it.serial.is_some()) {
             match event.kind {
                 EventKind::WriteApplied { client, serial, shard, index, fresh: true, .. }

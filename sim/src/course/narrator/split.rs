@@ -75,6 +75,15 @@ impl Split {
             EventKind::NodeCrashed { .. } => self.has_passed_write = true,
             _ => {}
         }
+        self.step_of(event, cluster)
+    }
+
+    /// The steps from the first replica's split on.
+    fn step_of(
+        &mut self,
+        event: &EventKind,
+        cluster: Option<&Cluster>,
+    ) -> Option<(Cut, SplitStep)> {
         let (cut, (index, ..)) = (self.cut?, self.applied?);
         let step = match *event {
             EventKind::MessageSent {

@@ -175,7 +175,7 @@ impl Attempt {
         ];
         match (reply, checks.iter().all(|it| it.0)) {
             (Reply::Written(_), false) => {
-                checks.push((true, "but I made the split, and correct the write".into()))
+                checks.push((true, "but I made the split, and correct the write".into()));
             }
             (Reply::NotLeader(_), _) => checks.push((false, format!("I do not lead {shard}"))),
             (_, true) if is_leader => checks.push((true, format!("I lead {shard}"))),

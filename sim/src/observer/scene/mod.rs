@@ -25,7 +25,7 @@ use plan::Plan;
 pub(crate) use plan::label_of_order;
 use remains::Tombstone;
 pub use request::PendingRequest;
-use shardscope_core::id::NodeId;
+use shardscope_core::id::{NodeId, ShardId};
 use shardscope_core::key::KeyRange;
 use shardscope_core::node::Node;
 use shardscope_core::runtime::nanos;
@@ -137,8 +137,6 @@ impl SceneDetails {
             })
         });
         let clients = cluster.clients.iter().take(CLIENTS_SHOWN);
-        let in_flight: Vec<u64> =
-            cluster.wire.in_flight(|all| all.take(View::MESSAGES_MAX).map(|it| it.0.id).collect());
         let served = cluster.clients.iter().map(|it| it.activity().ok).sum();
         let ends = |it: &KeyRange| (it.start.0, it.last().0);
         let mut details = Self {
@@ -171,14 +169,11 @@ impl SceneDetails {
             keys_per_cell: cells.keys_per_cell,
             shows_values: cells.shows_values,
             lost: lost_messages(cluster),
-            delayed: in_flight
-                .into_iter()
-                .filter(|id| cluster.wire.is_delayed(*id) == Some(true))
-                .collect(),
+            delayed: delayed_messages(cluster),
             served: history.load.last().map(|last| (served, last.as_nanos())),
             replicas: Vec::new(),
             snapshots: Vec::new(),
-            unabsorbed: Vec::new(),
+            unabsorbed: unabsorbed_replicas(&absorbed, cluster),
             without_majority: partition::without_majority(cluster, &shards),
             sides: partition::sides(cluster, &shards),
         };
@@ -188,13 +183,26 @@ impl SceneDetails {
             details.tombstones = remains::tombstones(cluster);
             details.orphaned = remains::orphaned_keys(cluster).iter().map(ends).collect();
         }
-        for node in cluster.nodes.iter().filter(|_| !absorbed.is_empty()) {
-            let running = absorbed.iter().filter_map(|shard| node.replica_status(*shard));
-            let stored = node.stored_replicas();
-            let stored = stored.iter().filter(|r| absorbed.contains(&r.address.shard));
-            let all = running.map(|r| ReplicaView::from(&r)).chain(stored.map(ReplicaView::asleep));
-            details.unabsorbed.extend(all.filter(|replica| replica.range.is_some()));
-        }
         details
     }
+}
+
+/// The replicas of shards that another node has already merged away.
+fn unabsorbed_replicas(absorbed: &[ShardId], cluster: &Cluster) -> Vec<ReplicaView> {
+    let mut replicas = Vec::new();
+    for node in cluster.nodes.iter().filter(|_| !absorbed.is_empty()) {
+        let running = absorbed.iter().filter_map(|shard| node.replica_status(*shard));
+        let stored = node.stored_replicas();
+        let stored = stored.iter().filter(|r| absorbed.contains(&r.address.shard));
+        let all = running.map(|r| ReplicaView::from(&r)).chain(stored.map(ReplicaView::asleep));
+        replicas.extend(all.filter(|replica| replica.range.is_some()));
+    }
+    replicas
+}
+
+fn delayed_messages(cluster: &Cluster) -> Vec<u64> {
+    let mut ids: Vec<u64> =
+        cluster.wire.in_flight(|all| all.take(View::MESSAGES_MAX).map(|it| it.0.id).collect());
+    ids.retain(|id| cluster.wire.is_delayed(*id) == Some(true));
+    ids
 }

@@ -188,15 +188,13 @@ impl ClusterHistory {
             node.has_no_voter = is_guest(NodeId(node.id), &snapshot.replicas);
         }
         view.set_faults(self.outages.active_faults.iter());
-        let truth = Truth(&view);
         let client = |it: &ClientSnapshot| ClientView {
-            routes: truth.of_client(&it.client.routes),
+            routes: Truth(&view).of_client(&it.client.routes),
             ..self.client_view(it, now)
         };
-        (view.clients, view.placement_map) = (
-            snapshot.clients.iter().map(client).collect(),
-            simulated.map_or_else(Vec::new, |it| truth.of_placement(&it.placement)),
-        );
+        view.clients = snapshot.clients.iter().map(client).collect();
+        view.placement_map =
+            simulated.map_or_else(Vec::new, |it| Truth(&view).of_placement(&it.placement));
         mark_outdated_replicas(&mut view, &snapshot.shards);
         mark_awaited_splits(&mut view);
         mark_starved_shards(&mut view, &snapshot.clients, &snapshot.shards);

@@ -232,23 +232,7 @@ pub(super) fn setback(shard: ShardId, setback: &Setback) -> Sentence {
             "It has forgotten which orders it gave. It asks the leader for the shard's members, compares them with the \
              target, and orders the next step. Each order names an epoch, so a repeated one has no effect.",
         ),
-        Setback::Refused(step, why) => {
-            let step = match step {
-                PlacementStep::Promote { nodes } => format!("give {} a vote", Nodes::of(nodes)),
-                PlacementStep::Remove { nodes } => format!("remove {}", Nodes::of(nodes)),
-                PlacementStep::AddLearner { node, .. } => format!("add {node} as a learner"),
-                other => other.to_string(),
-            };
-            let why = match why {
-                Refusal::NoQuorum { live, voters } => format!("only {live} of {voters} voters would be healthy"),
-                other => other.to_string(),
-            };
-            Sentence::new(
-                Topic::Refused,
-                format!("{shard} **cannot** {step}, because {why}."),
-                "The step was refused before it changed anything.",
-            )
-        }
+        Setback::Refused(step, why) => refused_step(shard, step, why),
         Setback::TransferFailed(node) => Sentence::new(
             Topic::TransferFailed,
             format!("{node} has **not** taken over {shard}."),
@@ -268,4 +252,24 @@ pub(super) fn setback(shard: ShardId, setback: &Setback) -> Sentence {
             format!("Placement has stored the request, and continues when it can. It reports: “{note}”."),
         ),
     }
+}
+
+fn refused_step(shard: ShardId, step: &PlacementStep, why: &Refusal) -> Sentence {
+    let step = match step {
+        PlacementStep::Promote { nodes } => format!("give {} a vote", Nodes::of(nodes)),
+        PlacementStep::Remove { nodes } => format!("remove {}", Nodes::of(nodes)),
+        PlacementStep::AddLearner { node, .. } => format!("add {node} as a learner"),
+        other => other.to_string(),
+    };
+    let why = match why {
+        Refusal::NoQuorum { live, voters } => {
+            format!("only {live} of {voters} voters would be healthy")
+        }
+        other => other.to_string(),
+    };
+    Sentence::new(
+        Topic::Refused,
+        format!("{shard} **cannot** {step}, because {why}."),
+        "The step was refused before it changed anything.",
+    )
 }
