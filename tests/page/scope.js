@@ -175,7 +175,9 @@ export async function sharedLink(page) {
  * @param {string} pick such as `node:2`
  */
 export async function select(page, pick) {
-  await page.locator(`[data-pick="${pick}"]:not(.heat)`).click();
+  // The handle of the cut stands in the middle of a shard's keys.
+  const where = pick.startsWith('shard:') ? { position: { x: 40, y: 10 } } : {};
+  await page.locator(`[data-pick="${pick}"]:not(.heat)`).click(where);
 }
 
 /**
