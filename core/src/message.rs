@@ -294,7 +294,9 @@ pub enum PlacementOrder {
 }
 
 impl PlacementOrder {
-    fn summary(&self) -> String {
+    /// The order in a few words.
+    #[must_use]
+    pub fn summary(&self) -> String {
         match self {
             Self::Status => "report",
             Self::Split(split) => return format!("split at {}", split.key),

@@ -70,7 +70,7 @@ export class Dragging {
     if (!view || !event.isPrimary || event.button !== 0 || !(target instanceof Element)) return;
     const pick = target.closest('.chip')?.getAttribute('data-pick');
     const replica = view.replicas.find(({ id }) => pick === `replica:${id}`);
-    if (!replica || replica.role === 'tombstone') return;
+    if (!replica) return;
     const { id, shard, node, role } = replica;
     const kind = role === 'leader' && target.closest('.badge') ? 'crown' : 'replica';
     if (!commands.includes(kind === 'crown' ? 'transfer_leader' : 'move')) return;

@@ -10,6 +10,7 @@ use litemap::LiteMap;
 use super::figures::PhaseLatencies;
 use super::ranges::RangeHistory;
 use super::recent_load::{Performance, RecentLoad, ServedOperation, WINDOW};
+use crate::cluster::Cluster;
 use crate::view::{AvailabilityChange, Fault, Interruption, Outage, OutcomeView, PhaseCostView};
 use shardscope_core::event::{Event, EventKind, Role};
 use shardscope_core::id::{NodeId, ShardId};
@@ -69,10 +70,15 @@ impl ClusterHistory {
 
     /// Adds the next event.
     pub fn note(&mut self, event: &Event) {
+        self.note_with(event, None);
+    }
+
+    /// Like [`Self::note`]. A simulated cluster also tells which nodes a change cannot reach.
+    pub(super) fn note_with(&mut self, event: &Event, simulated: Option<&Cluster>) {
         if Fault::of(&event.kind).is_some() {
             self.before_fault = self.usual_performance(event.time);
         }
-        self.ranges.note(event);
+        self.ranges.note(event, simulated);
         self.outages.note(event);
         self.figures.note(event, &self.load);
         if let Some(served) = ServedOperation::of(event, self.outages.clients.last_latency_ns) {

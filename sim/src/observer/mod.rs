@@ -31,10 +31,10 @@ pub use history::ClusterHistory;
 pub(crate) use progress::Meters;
 pub use progress::PhaseProgress;
 pub(crate) use quorum::shard_without_quorum;
+pub(crate) use ranges::Applied;
 pub(crate) use recent_load::Performance;
 pub use scene::{PendingRequest, SceneDetails};
 pub(crate) use scene::{label_of_kind, label_of_order};
-pub(crate) use view::MISSED_AFTER;
 pub use view::{CheckerSummary, ClientSnapshot, ClusterSnapshot, Narration};
 pub(crate) use writable::is_writable;
 
@@ -78,7 +78,7 @@ impl Observer {
         cluster.trace.for_each_since(self.seen, |event| {
             cluster.note_result(&event.kind);
             self.state.note(event);
-            self.history.note(event);
+            self.history.note_with(event, Some(cluster));
             self.traffic.note(event);
             self.servable_ranges.note(event);
             if let EventKind::ReplicaDestroyed { node, shard, replica, .. } = event.kind {

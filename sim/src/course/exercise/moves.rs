@@ -1,11 +1,11 @@
 //! Groups a reader's commands into moves, and puts each into the words of its click.
 
 use crate::command::Command;
-use crate::course::lesson::names;
 use crate::course::scenario::Scenario;
 use crate::script::Script;
 use crate::simulation::Simulation;
 use shardscope_engine::cluster::TimedCommand;
+use shardscope_engine::words::names;
 
 pub(super) struct Move {
     /// The position of its last command.
@@ -65,7 +65,7 @@ pub(super) fn next_move(attempt: &[TimedCommand], last: usize) -> usize {
 fn label(click: &[TimedCommand]) -> String {
     let last = &click[click.len() - 1].command;
     let Command::Separate { groups, .. } = last else { return last.label() };
-    let sides = groups.iter().map(|it| names(it)).collect::<Vec<_>>().join(" | ");
+    let sides = groups.iter().map(names).collect::<Vec<_>>().join(" | ");
     match click[0].command {
         Command::HealNode { node } => format!("Let {node} cross the wall"),
         Command::Heal => format!("Change the walls: {sides}"),

@@ -2,7 +2,7 @@
 
 use litemap::LiteMap;
 
-use super::{Stop, names};
+use super::Stop;
 use crate::checker::display_value;
 use crate::cluster::Cluster;
 use crate::course::run_history::{
@@ -16,6 +16,7 @@ use shardscope_core::id::{ClientId, NodeId};
 use shardscope_core::node::Node;
 use shardscope_core::operation::{Answer, Change, Operation};
 use shardscope_core::runtime::Time;
+use shardscope_engine::words::names;
 use shardscope_runtime::time_text::span;
 
 /// The number of clients whose own latency a lesson can name.

@@ -24,7 +24,7 @@ use crate::options::Options;
 use crate::script::ScriptFile;
 pub(crate) use checks::{RUN_MAX_NS, TOO_LONG};
 pub use claim::Truth;
-pub(crate) use claim::{Case, Claim, Finding, Query, names};
+pub(crate) use claim::{Case, Claim, Finding, Query};
 pub(crate) use cue::{BALANCING, Cue};
 pub(crate) use facts::{Facts, Known};
 pub use prose::Prose;

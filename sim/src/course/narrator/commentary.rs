@@ -166,7 +166,7 @@ impl Narrator {
             // A person who runs the cluster by hand always wants to see what is committed.
             let has_band = subject.counts_voters() || !self.is_in_lesson();
             (line.caption.shown_ns == headline_ns)
-                .then(|| subject.focus(entries, (call, has_band), past, cluster, view))?
+                .then(|| subject.focus(entries, call, has_band, past, cluster, view))?
         };
         let finish = |line: Line| {
             let sentence = line.told.as_ref().map(|it| &it.sentence);

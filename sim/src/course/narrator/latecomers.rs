@@ -6,7 +6,7 @@ use litemap::LiteMap;
 
 use super::step::{CatchUpStep, Step};
 use crate::cluster::Cluster;
-use crate::observer::MISSED_AFTER;
+use crate::observer::Applied;
 use shardscope_core::event::{Event, EventKind};
 use shardscope_core::id::{NodeId, ReplicaId, ShardId};
 use shardscope_core::key::{Descriptor, Epoch};
@@ -216,10 +216,8 @@ impl Latecomers {
     }
 }
 
-/// When `node` has missed a change that another one has just applied: at once, if a fault keeps the entry from it.
 fn late_from(shard: ShardId, by: NodeId, node: NodeId, cluster: &Cluster) -> Time {
-    let is_reached = node == by || cluster.can_replicate(shard, by, node);
-    cluster.runtime.now() + if is_reached { MISSED_AFTER } else { Duration::ZERO }
+    Applied { shard, by, at: cluster.runtime.now(), simulated: Some(cluster) }.due_on(node)
 }
 
 impl Debt {

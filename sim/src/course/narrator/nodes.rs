@@ -3,8 +3,7 @@
 use std::fmt;
 
 use shardscope_core::id::NodeId;
-
-use crate::course::lesson::names;
+use shardscope_engine::words::names;
 
 /// A bit for each node. A page shows far fewer than 32.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -61,6 +60,6 @@ impl FromIterator<NodeId> for Nodes {
 
 impl fmt::Display for Nodes {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&names(&self.iter().collect::<Vec<_>>()))
+        f.write_str(&names(self.iter()))
     }
 }

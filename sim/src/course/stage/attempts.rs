@@ -116,18 +116,17 @@ impl Attempts {
 
 impl Held {
     pub(crate) fn on(node: NodeId, shard: ShardId, cluster: &Cluster) -> Self {
-        let replica = || {
-            let status = cluster.running_replica(node, shard)?;
-            let (own, is_leader) = (status.descriptor?, status.raft?.role == Role::Leader);
-            Some(Self::Replica { range: own.range, version: own.epoch.version, is_leader })
+        let Some(status) = cluster.running_replica(node, shard) else {
+            let has_tombstone = cluster
+                .node(node)
+                .is_ok_and(|it| it.tombstones().iter().any(|it| it.shard == shard));
+            return if has_tombstone { Self::Tombstone } else { Self::Nothing };
         };
-        let has_tombstone = || {
-            cluster.running_replica(node, shard).is_none()
-                && cluster
-                    .node(node)
-                    .is_ok_and(|it| it.tombstones().iter().any(|it| it.shard == shard))
-        };
-        replica().unwrap_or_else(|| if has_tombstone() { Self::Tombstone } else { Self::Nothing })
+        status.descriptor.zip(status.raft).map_or(Self::Nothing, |(own, raft)| Self::Replica {
+            range: own.range,
+            version: own.epoch.version,
+            is_leader: raft.role == Role::Leader,
+        })
     }
 }
 

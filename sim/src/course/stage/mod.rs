@@ -141,7 +141,8 @@ impl Subject {
     pub(crate) fn focus(
         self,
         entries: &[Entry],
-        (call, has_band): (Option<&Call>, bool),
+        call: Option<&Call>,
+        has_band: bool,
         past: Option<&Past>,
         cluster: &Cluster,
         view: &View,

@@ -23,7 +23,7 @@ use lost_messages::{LostMessage, lost_messages};
 use partition::PartitionSide;
 use plan::Plan;
 pub(crate) use plan::label_of_order;
-use remains::Tombstone;
+use remains::{Remains, Tombstone};
 pub use request::PendingRequest;
 use shardscope_core::id::{NodeId, ShardId};
 use shardscope_core::key::KeyRange;
@@ -180,8 +180,9 @@ impl SceneDetails {
         if shards.len() <= SHARDS_WITH_KEYS_MAX {
             details.replicas = cells.of_replicas(cluster);
             details.snapshots = cells.of_snapshots(cluster);
-            details.tombstones = remains::tombstones(cluster);
-            details.orphaned = remains::orphaned_keys(cluster).iter().map(ends).collect();
+            let Remains { tombstones, orphaned } = Remains::read(cluster);
+            details.tombstones = tombstones;
+            details.orphaned = orphaned.iter().map(ends).collect();
         }
         details
     }

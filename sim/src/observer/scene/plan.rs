@@ -1,7 +1,8 @@
-//! The change that placement is working on, as steps, and the orders that it has in flight.
+//! Lists the steps of the change that placement is working on, and labels its orders.
 //!
-//! Placement stores only a target, and chooses one step at a time. So the remaining steps are a forecast from what it
-//! knows, and the finished ones are those that it remembers.
+//! Placement has no such list: it stores only a target, and chooses one step at a time. A step is shown as finished if
+//! placement remembers its order and the shard no longer needs it. The remaining steps are predicted by comparing the
+//! shard with the target.
 
 use serde::Serialize;
 
@@ -13,7 +14,7 @@ use shardscope_core::message::{Message, PlacementOrder};
 use shardscope_core::network::Payload;
 use shardscope_core::placement::Layout;
 use shardscope_core::placement::changes::{Change, Goal};
-use shardscope_engine::words::list;
+use shardscope_engine::words::names;
 
 /// A change of one shard.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -78,10 +79,6 @@ impl Plan {
     }
 }
 
-fn names(nodes: impl Iterator<Item = NodeId>) -> String {
-    list(&nodes.map(|node| node.to_string()).collect::<Vec<_>>(), "and")
-}
-
 fn owned(steps: &[(&str, bool)]) -> Vec<Step> {
     steps.iter().map(|&(name, is_done)| (name.into(), is_done)).collect()
 }
@@ -107,12 +104,12 @@ fn title_of_move(change: &Change, Layout { voters, learners }: &Layout) -> Strin
     let stays = |it: &Member| !it.voter || voters.contains(&it.node);
     let is_voter = |node: &NodeId| known.member_on(*node).is_some_and(|it| it.voter);
     if !learners.is_empty() && known.members.iter().all(stays) && voters.iter().all(is_voter) {
-        return format!("Copy {} to {}", known.shard, names(learners.iter().copied()));
+        return format!("Copy {} to {}", known.shard, names(learners));
     }
-    format!("Move {} to {}", known.shard, names(voters.iter().copied()))
+    format!("Move {} to {}", known.shard, names(voters))
 }
 
-/// The steps that a move still needs, and those that placement has ordered for it.
+/// The steps of a move. A step is left out if it is neither needed nor has been ordered.
 fn move_steps(Change { known, removed, notes, goal }: &Change, target: &Layout) -> Vec<Step> {
     let (members, mut wanted) =
         (&known.descriptor.members, target.voters.iter().chain(&target.learners));
@@ -134,7 +131,7 @@ fn move_steps(Change { known, removed, notes, goal }: &Change, target: &Layout) 
     let is_waiting =
         matches!(goal, Goal::Move(_)) && !(has_promoted || has_handed_over || has_removed);
     let must_copy = must_add || is_waiting && (has_added || must_promote);
-    let doomed = names(removed.iter().chain(&leaving).copied());
+    let doomed = names(removed.iter().chain(&leaving));
     let steps = [
         ("add learners".into(), must_add, has_added),
         ("catch up".into(), must_copy, has_added || has_promoted),
@@ -154,7 +151,9 @@ pub(crate) fn label_of_order(message: &Message) -> Option<String> {
             PlacementOrder::Status | PlacementOrder::CountKeys | PlacementOrder::Measure,
         ) => None,
         Message::Order(_) => Some(message.summary()),
-        Message::DestroyReplicas(_) => Some("destroy your replica".into()),
+        Message::DestroyReplicas(all) => {
+            all.first().map(|&(_, replica)| PlacementOrder::Destroy { replica }.summary())
+        }
         _ => None,
     }
 }

@@ -24,42 +24,46 @@ pub struct Tombstone {
     pub refuses: Option<u16>,
 }
 
-/// The tombstones of the shards of which their node has no newer replica.
-pub(super) fn tombstones(cluster: &Cluster) -> Vec<Tombstone> {
-    let mut found = Vec::new();
-    for node in &cluster.nodes {
-        let live = rows::live(node.id(), node.disk());
-        let is_replaced = |shard| live.iter().any(|it| it.shard == shard);
-        for dead in node.tombstones().into_iter().filter(|it| !is_replaced(it.shard)) {
-            let refuses = cluster.wire.in_flight(|mut all| {
-                (&mut all).find_map(|(it, _)| match (&it.payload, it.to) {
-                    (Message::RaftReply(RaftReply::Gone { .. }), Endpoint::Node(to))
-                        if (it.from, it.shard) == (Endpoint::Node(dead.node), Some(dead.shard)) =>
-                    {
-                        Some(to.0)
-                    }
-                    _ => None,
-                })
-            });
-            found.retain(|it: &Tombstone| (it.node, it.shard) != (dead.node.0, dead.shard.0));
-            found.push(Tombstone {
-                id: dead.replica.0,
-                shard: dead.shard.0,
-                node: dead.node.0,
-                refuses,
-            });
-        }
-    }
-    found
+/// What the disks of all nodes say, whether the nodes run or not.
+pub(super) struct Remains {
+    /// The newest tombstone of each shard on each node that has no newer replica of it.
+    pub(super) tombstones: Vec<Tombstone>,
+    /// The keys that are in the range of no replica.
+    pub(super) orphaned: Vec<KeyRange>,
 }
 
-/// The keys that are in the range of no replica, whether its node runs or not.
-pub(super) fn orphaned_keys(cluster: &Cluster) -> Vec<KeyRange> {
-    let held = cluster.nodes.iter().flat_map(|node| {
-        let live = rows::live(node.id(), node.disk()).into_iter();
-        live.filter_map(|it| rows::range(node.disk(), it.replica))
+impl Remains {
+    pub(super) fn read(cluster: &Cluster) -> Self {
+        let mut tombstones: Vec<Tombstone> = Vec::new();
+        let mut orphaned = vec![cluster.options.key_space()];
+        for node in &cluster.nodes {
+            let live = rows::live(node.id(), node.disk());
+            for range in live.iter().filter_map(|it| rows::range(node.disk(), it.replica)) {
+                orphaned = orphaned.iter().flat_map(|part| part.difference(&range)).collect();
+            }
+            let is_replaced = |shard| live.iter().any(|it| it.shard == shard);
+            for dead in node.tombstones().into_iter().filter(|it| !is_replaced(it.shard)) {
+                let (id, shard, node) = (dead.replica.0, dead.shard.0, dead.node.0);
+                tombstones.retain(|it| (it.node, it.shard) != (node, shard));
+                tombstones.push(Tombstone { id, shard, node, refuses: None });
+            }
+        }
+        add_refusals(&mut tombstones, cluster);
+        Self { tombstones, orphaned }
+    }
+}
+
+fn add_refusals(tombstones: &mut [Tombstone], cluster: &Cluster) {
+    cluster.wire.in_flight(|all| {
+        for (message, _) in all {
+            if let Message::RaftReply(RaftReply::Gone { .. }) = message.payload
+                && let (Endpoint::Node(from), Endpoint::Node(to)) = (message.from, message.to)
+                && let Some(shard) = message.shard
+                && let Some(tombstone) =
+                    tombstones.iter_mut().find(|it| (it.node, it.shard) == (from.0, shard.0))
+            {
+                tombstone.refuses.get_or_insert(to.0);
+            }
+        }
     });
-    held.fold(vec![cluster.options.key_space()], |rest, range| {
-        rest.iter().flat_map(|part| part.difference(&range)).collect()
-    })
 }

@@ -1,19 +1,13 @@
 //! Compares what clients, placement and replicas believe with the shards as they are.
 
-use std::time::Duration;
-
-use crate::fault::{Effect, Health};
-use crate::view::{IncidentView, MissedChange, ReplicaView, RoleView, RouteView, ShardView, View};
+use crate::observer::ranges::RangeHistory;
+use crate::view::{MissedChange, ReplicaView, RoleView, RouteView, ShardView, View};
 use shardscope_core::id::NodeId;
 use shardscope_core::key::Descriptor;
 use shardscope_core::order::Order;
 use shardscope_core::placement::Placement;
 use shardscope_core::router::Route;
-use shardscope_core::runtime::nanos;
-
-/// Even without a fault, a replica has missed a change that it has not applied after this time. A healthy follower needs
-/// one message.
-pub(crate) const MISSED_AFTER: Duration = Duration::from_millis(200);
+use shardscope_core::runtime::Time;
 
 /// A view that has its nodes, shards and replicas.
 pub(super) struct Truth<'a>(pub(super) &'a View);
@@ -26,7 +20,7 @@ impl Truth<'_> {
     pub(super) fn of_placement(&self, placement: &Placement) -> Vec<RouteView> {
         let mut known = placement.shards();
         known.order_by_key(|it| it.descriptor.range.start);
-        // Placement can hear of a new shard before it hears of the parent's new range. A lookup gets the newer one.
+        // The report of a new shard can arrive before that of its parent's new range. Lookups then name the new shard.
         for at in 1..known.len() {
             let next = known[at].descriptor.range.start;
             let range = &mut known[at - 1].descriptor.range;
@@ -65,18 +59,21 @@ impl Truth<'_> {
 }
 
 /// `shards` has the descriptors of the view's shards.
-pub(super) fn mark_outdated_replicas(view: &mut View, shards: &[Descriptor]) {
-    let View { replicas, shards: shown, incidents, time_ns, .. } = view;
+pub(super) fn mark_outdated_replicas(
+    view: &mut View,
+    shards: &[Descriptor],
+    ranges: &RangeHistory,
+) {
+    let View { replicas, shards: shown, time_ns, .. } = view;
+    let now = Time::from_nanos(*time_ns);
     for of_shard in replicas.chunk_by_mut(|a, b| a.shard == b.shard) {
         let id = of_shard[0].shard;
         let Some((newest, shown)) = shards.iter().zip(&*shown).find(|it| it.1.id == id) else {
             continue;
         };
-        let is_overdue = *time_ns >= shown.range_since_ns + nanos(MISSED_AFTER);
         for replica in of_shard.iter_mut().filter(|it| it.role != RoleView::Tombstone) {
-            let is_late = is_overdue
-                || replica.epoch.0 + 1 < newest.epoch.version
-                || incidents.iter().any(|it| kept_out(it, replica.node, shown.range_since_ns));
+            let is_late = replica.epoch.0 + 1 < newest.epoch.version
+                || now >= ranges.due_on(NodeId(replica.node), newest.shard);
             replica.missed = match replica.range {
                 _ if is_removed(replica, newest) => Some(MissedChange::Removal),
                 Some((_, last)) if is_late && last > shown.last => Some(MissedChange::Split),
@@ -85,14 +82,6 @@ pub(super) fn mark_outdated_replicas(view: &mut View, shards: &[Descriptor]) {
             };
         }
     }
-}
-
-/// Whether a fault kept a node from the entries of its shards at some time.
-fn kept_out(incident: &IncidentView, node: u16, at_ns: u64) -> bool {
-    let health = Health::of([&incident.fault].into_iter());
-    incident.node == Some(node)
-        && (incident.at_ns..incident.ended_ns.unwrap_or(u64::MAX)).contains(&at_ns)
-        && (!health.can_store() || health.has(Effect::Isolates))
 }
 
 /// A new replica is no member at first either. But it has the highest id, and no data.

@@ -5,7 +5,6 @@ mod maps;
 mod replicas;
 mod sleeping_ranges;
 
-pub(crate) use maps::MISSED_AFTER;
 use maps::{Truth, mark_outdated_replicas};
 use replicas::{log_views, placement_row, replica_views};
 
@@ -195,7 +194,7 @@ impl ClusterHistory {
         view.clients = snapshot.clients.iter().map(client).collect();
         view.placement_map =
             simulated.map_or_else(Vec::new, |it| Truth(&view).of_placement(&it.placement));
-        mark_outdated_replicas(&mut view, &snapshot.shards);
+        mark_outdated_replicas(&mut view, &snapshot.shards, &self.ranges);
         mark_awaited_splits(&mut view);
         mark_starved_shards(&mut view, &snapshot.clients, &snapshot.shards);
         let story = self.story(&view, &interruptions, awaited);

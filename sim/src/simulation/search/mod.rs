@@ -13,7 +13,7 @@ mod trials;
 
 use super::{Futures, Simulation};
 use crate::cluster::copy_of;
-use crate::course::lesson::{Facts, Finding, Truth, names};
+use crate::course::lesson::{Facts, Finding, Truth};
 use crate::course::run_history::StoredLog;
 use paper::{Loss, Server, conflict, find_loss};
 use shardscope_core::id::NodeId;
@@ -22,7 +22,7 @@ use shardscope_core::plant::Plant;
 use shardscope_core::raft::log_store::LogStore;
 use shardscope_core::raft::rows;
 use shardscope_core::raft::types::{Entry, EntryPayload};
-use shardscope_engine::words::list;
+use shardscope_engine::words::{list, names};
 use trials::Plan;
 
 impl Futures<'_> {
@@ -99,7 +99,7 @@ impl Futures<'_> {
                 "was not lost in any run that was tried, but the voters are changing.".into(),
             ),
             (None, None) => {
-                let others = names(&others.iter().map(|it| it.node).collect::<Vec<_>>());
+                let others = names(others.iter().map(|it| it.node));
                 (
                     Some(false),
                     format!(

@@ -1,12 +1,13 @@
 //! Compares a claim with the facts of a moment.
 
-use super::{Assertion, Claim, Finding, Part, Possession, Query, Truth, names};
+use super::{Assertion, Claim, Finding, Part, Possession, Query, Truth};
 use crate::course::lesson::facts::{Facts, Known};
 use crate::course::run_history::{Kind, Request, StoredLog};
 use crate::options::{Options, Reachability};
 use crate::view::OUTAGE_MIN_NS;
 use shardscope_core::id::NodeId;
 use shardscope_core::operation::{Answer, Operation, WriteAnswer};
+use shardscope_engine::words::names;
 use shardscope_runtime::time_text::span;
 
 /// A moment about which claims are made.

@@ -13,7 +13,6 @@ pub use finding::Truth;
 pub(crate) use judge::Case;
 pub(super) use parse::number;
 use shardscope_core::id::NodeId;
-use shardscope_engine::words::list;
 
 /// Assertions that must all hold.
 pub(crate) struct Claim(Vec<Part>);
@@ -133,9 +132,4 @@ pub(crate) enum Query {
         index: u64,
         term: u64,
     },
-}
-
-/// Such as `n1 and n2`.
-pub(crate) fn names(nodes: &[NodeId]) -> String {
-    list(&nodes.iter().map(ToString::to_string).collect::<Vec<_>>(), "and")
 }

@@ -22,7 +22,8 @@ pub(super) fn catch_up(node: NodeId, shard: ShardId, step: CatchUpStep) -> Sente
         CatchUpStep::Merge(right) => Sentence::new(
             Topic::LateMerge,
             format!("{node} **applies the merge late**, and absorbs its copy of {right}."),
-            "The node has kept its frozen copy, which has the same data as those that the others absorbed.",
+            "The node has kept its frozen replica. Nothing was written after the freeze, so it has the same data that \
+             the other nodes have absorbed.",
         )
         .shows(Subject::Ranges(shard, shard)),
         CatchUpStep::Snapshot(range) => Sentence::new(

@@ -228,7 +228,7 @@ pub(super) fn setback(shard: ShardId, setback: &Setback) -> Sentence {
         ),
         Setback::PlacementBack => Sentence::new(
             Topic::PlacementBack,
-            format!("Placement finds the unfinished change of {shard} **on its disk**, and goes on."),
+            format!("Placement finds the unfinished change of {shard} **on its disk**, and resumes it."),
             "It has forgotten which orders it gave. It asks the leader for the shard's members, compares them with the \
              target, and orders the next step. Each order names an epoch, so a repeated one has no effect.",
         ),
