@@ -21,7 +21,7 @@ jobs:
     steps:
       - uses: actions/checkout@v4
       - uses: ./.github/actions/set-up
-      - run: .ci/run
+      - run: SHARDSCOPE_TOOLS=.tools .ci/run
 
   all:
     if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'

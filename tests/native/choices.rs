@@ -202,7 +202,7 @@ fn only_three_sites_survive_the_loss_of_any_and_each_write_pays_for_that() {
 }
 
 #[test]
-#[ignore = "long: runs with `cargo xtask test --ci`"]
+#[ignore = "longest: runs with `cargo xtask test --all`"]
 fn the_choices_have_the_same_results_on_twenty_seeds() {
     for check in [check_keys, check_replicas, check_sites] {
         TWENTY.for_each(check);

@@ -1,4 +1,5 @@
 // A user's application in the page. The tests use a small one from the crate openraft-simulator, run with SHOW.
+// Only the nightly suite builds that crate.
 
 import { execFile, spawn } from 'node:child_process';
 import { mkdtemp } from 'node:fs/promises';
@@ -80,9 +81,9 @@ function start(seed, name) {
 /** @param {Page} page */
 const time = async (page) => Number.parseFloat((await page.locator('#time').textContent()) ?? '');
 
-test('one crashes the leader of an application, goes back, and tries something else', async ({
-  browser,
-}) => {
+test('one crashes the leader of an application, goes back, and tries something else', {
+  tag: '@nightly',
+}, async ({ browser }) => {
   const page = await show(browser, '2', 'stores::the_usual_stores_pass');
   await expect(page.locator('.tagline')).toContainText('your application');
   const leader = await page.locator('.chip.leader').getAttribute('data-pick');
@@ -174,7 +175,7 @@ test('a report has the faults of a seed as a test, and the settings of the appli
   await expect(messages.getByRole('button', { name: /^election on n/ })).not.toHaveCount(0);
 });
 
-test('a failure opens from a file, without its test', async ({ browser }) => {
+test('a failure opens from a file, without its test', { tag: '@nightly' }, async ({ browser }) => {
   const name = 'stores::a_forgotten_vote_is_found';
   const { stderr } = await promisify(execFile)('cargo', [...TEST, name, '--nocapture']);
   const page = await show(browser, /SHOW=(\d+)/.exec(stderr)?.[1] ?? stderr, name);

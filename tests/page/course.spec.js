@@ -20,7 +20,9 @@ const mainButton = (page, label) => page.locator('#next', { hasText: label });
 const openCourse = (/** @type {Page} */ page) =>
   page.getByRole('button', { name: /^Course/ }).click();
 
-test('the main button leads through the course, and each stage fits a phone', async ({ page }) => {
+test('the main button leads through the course, and each stage fits a phone', {
+  tag: '@nightly',
+}, async ({ page }) => {
   test.slow();
   await page.setViewportSize({ width: 375, height: 667 });
   await open(page, '?speed=100#scenario=one-server');

@@ -132,7 +132,7 @@ fn test_command() -> Command {
                 .long("ci")
                 .action(ArgAction::SetTrue)
                 .conflicts_with_all(["part", "all"])
-                .help("Run what CI adds: the server, the simulator, the tools, long tests, wasm-pack and the whole page"),
+                .help("Run what CI adds: the server, the tools, long tests, wasm-pack and the whole page"),
         )
         .arg(
             Arg::new("only")

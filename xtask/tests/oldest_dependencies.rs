@@ -21,7 +21,7 @@ const PACKAGES: [&str; 6] = [
 ];
 
 #[test]
-#[ignore = "it builds a workspace of its own"]
+#[ignore = "builds a workspace of its own: runs with `cargo xtask test --all`"]
 fn the_oldest_dependencies_are_enough() -> Result<()> {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
     let metadata = cmd!("cargo", "metadata", "--no-deps", "--format-version=1");

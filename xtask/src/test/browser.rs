@@ -9,7 +9,7 @@ use xtask::process;
 use xtask::project::Project;
 
 use super::Context;
-use super::native::PROFILE;
+use super::native::{self, PROFILE};
 use super::tally::{Runner, Tally};
 use super::unit_tests::WRAPPER_VARIABLE;
 use crate::page::{self, Build};
@@ -32,7 +32,12 @@ pub(super) fn build_engine(&Context { project, selection }: &Context<'_>) -> Res
     )
 }
 
-pub(super) fn build_rest_of_page(&Context { project, .. }: &Context<'_>) -> Result<()> {
+pub(super) fn build_rest_of_page(context: &Context<'_>) -> Result<()> {
+    let &Context { project, selection } = context;
+    // The nightly page tests show one of the simulator's applications.
+    if selection.is_thorough() {
+        native::build_simulator(context)?;
+    }
     page::build_clients(project)?;
     npm::set_up(project)?;
     page::bundled(project, &bundled(project))?;

@@ -7,6 +7,7 @@ mod declarations;
 mod dependencies;
 mod history;
 mod installation;
+mod longest;
 mod native;
 mod old_programs;
 mod packaged;

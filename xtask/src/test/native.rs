@@ -1,7 +1,6 @@
 //! The builds and the suites that need no browser.
 
-use std::time::Duration;
-use std::{env, thread};
+use std::env;
 
 use anyhow::Result;
 use duct::{Expression, cmd};
@@ -11,10 +10,10 @@ use xtask::project::Project;
 use super::old_programs::RELEASE;
 use super::tally::{Runner, Tally};
 use super::unit_tests::without_optimization;
-use super::{Context, Selection, declarations, history, packages};
+use super::{Context, Selection, declarations, history, longest, packages};
 use crate::cluster::SERVER;
 use crate::page::TOOLS_PROFILE;
-use crate::setup::{apt, cargo_tools};
+use crate::setup::apt;
 
 /// The profile of all tests, which `cargo test`, `wasm-pack test` and `cargo xtask serve` use too.
 pub(super) const PROFILE: &str = "dev";
@@ -27,7 +26,7 @@ const SIMULATOR: [&str; 2] =
 /// The simulator's tests without its example with tonic, which takes as long to build as all of these.
 const SIMULATOR_TESTS: [&str; 4] = [SIMULATOR[0], SIMULATOR[1], "--lib", "--test=suite"];
 
-/// The names of the simulator's tests of right and wrong stores contain one of these. They run only at night.
+/// The names of the simulator's tests of right and wrong stores contain one of these. They are a suite of their own.
 const STORE_TESTS: [&str; 2] = ["stores::", "stores_with_files::"];
 
 /// The manifest of an example application, which is a separate workspace.
@@ -52,30 +51,6 @@ const DATABASES: [&str; 5] = [EXAMPLE[0], DATABASES_MANIFEST, EXAMPLE[2], EXAMPL
 const OLD_COMMITS: [&str; 2] = ["9a94c08", RELEASE];
 /// The names of the tests that need that server contain this.
 const UPGRADE_TESTS: &str = "upgrade::";
-/// The names of the slowest tests contain one of these. They run only at night.
-const LONGEST_TESTS: [&str; 21] = [
-    "every_subset_of_folders",
-    "ten_million_keys",
-    "the_oldest_dependencies_are_enough",
-    "two_hundred_runs",
-    "two_thousand_recorded_runs",
-    "a_shard_of_maximum_size",
-    "scenarios_have_the_same_outcome_with_other_seeds",
-    "transfers_or_drains_make_an_upgrade",
-    "moving_shards_repeatedly",
-    "a_damaged_file_shows_nothing",
-    "random_faults_agree_with_the_oracle",
-    "placement_asks_ever_more_rarely",
-    "placement_sends_no_orders_to_a_dead_machine",
-    "the_balancer_comes_to_rest_under_load",
-    "an_option_that_protects",
-    "two_hundred_idle_shards",
-    "a_cause_long_before_its_effect",
-    "many_random_runs_by_hand",
-    "events_of_a_thousand_runs",
-    "three_entries_and_three_terms",
-    "any_crash_in_any_phase",
-];
 /// The names of the tests that write a file if `UPDATE_GOLDEN` is set contain this.
 const GOLDEN_TESTS: &str = "_up_to_date";
 /// The names of the tests that compare a run with one of those files contain one of these.
@@ -83,8 +58,6 @@ const PINNED_TESTS: [&str; 3] =
     [GOLDEN_TESTS, "copied_test::", "the_reference_run_has_its_digests"];
 /// Gives every seed another course: see `lib/runtime/src/runtime/extra_draws.rs`.
 const EXTRA_DRAWS: &str = "SHARDSCOPE_EXTRA_DRAWS";
-/// A test runner needs cargo's lock for a moment. If a build got it first, the tests would wait for that build.
-const RUNNER_HEAD_START: Duration = Duration::from_secs(5);
 
 pub(super) fn build_page_crates(context: &Context<'_>) -> Result<()> {
     build_tests(context.project, &packages::page())
@@ -149,25 +122,9 @@ pub(super) fn named(&Context { project, selection }: &Context<'_>) -> Result<Tal
 }
 
 /// The tests that are marked `#[ignore]`, without those of other suites.
-///
-/// In CI the simulator is built meanwhile, which takes longer and uses only one core. So the tools of the wasm tests are
-/// built next. Page tests would be a worse partner: they wait in real time.
-pub(super) fn long(context: &Context<'_>) -> Result<Tally> {
-    let filter = without_nightly_tests("--ignored", &[]);
-    let test = || cargo_test(context.project, &packages::workspace(), &filter);
-    if *context.selection != Selection::Ci {
-        return test();
-    }
-    // The suites that need these builds repeat them, and report their failures.
-    thread::scope(|scope| {
-        scope.spawn(|| {
-            thread::sleep(RUNNER_HEAD_START);
-            drop(build_simulator(context));
-        });
-        let tally = test();
-        drop(cargo_tools::for_wasm_tests(context.project));
-        tally
-    })
+pub(super) fn long(&Context { project, .. }: &Context<'_>) -> Result<Tally> {
+    let nightly = longest::names(project)?;
+    cargo_test(project, &packages::workspace(), &skipping("--ignored", &nightly, &[]))
 }
 
 /// The native tests of CI once more, after one more random draw in each decision, or as many as the variable says. A test
@@ -178,22 +135,22 @@ pub(super) fn shifted_seeds(&Context { project, .. }: &Context<'_>) -> Result<Ta
         let (runner, command) = test_command(project, packages, filter)?;
         Tally::of(&command.env(EXTRA_DRAWS, &draws), runner).map(Tally::settled)
     };
-    let filter = without_nightly_tests("--include-ignored", &PINNED_TESTS);
+    let nightly = longest::names(project)?;
+    let filter = skipping("--include-ignored", &nightly, &PINNED_TESTS);
     Ok(run(&packages::workspace(), &filter)? + run(&SIMULATOR, &[])?)
 }
 
-/// A filter that starts with `flag`, and skips the tests of the nightly suites and those in `more`.
-fn without_nightly_tests<'a>(flag: &'a str, more: &[&'a str]) -> Vec<&'a str> {
-    let skipped = [&LONGEST_TESTS, &[UPGRADE_TESTS][..], more].concat();
-    [flag].into_iter().chain(skipped.into_iter().flat_map(|name| ["--skip", name])).collect()
+/// A filter that starts with `flag`, and skips the tests with these names.
+fn skipping<'a>(flag: &'a str, nightly: &'a [String], more: &[&'a str]) -> Vec<&'a str> {
+    let skipped = nightly.iter().map(String::as_str).chain(more.iter().copied());
+    [flag].into_iter().chain(skipped.flat_map(|name| ["--skip", name])).collect()
 }
 
-pub(super) fn longest(context: &Context<'_>) -> Result<Tally> {
-    cargo_test(
-        context.project,
-        &packages::workspace(),
-        &[&["--ignored"], &LONGEST_TESTS[..]].concat(),
-    )
+pub(super) fn longest(&Context { project, .. }: &Context<'_>) -> Result<Tally> {
+    let names = longest::names(project)?;
+    let mut filter = vec!["--ignored", "--skip", UPGRADE_TESTS];
+    filter.extend(names.iter().map(String::as_str));
+    cargo_test(project, &packages::workspace(), &filter)
 }
 
 pub(super) fn simulator(context: &Context<'_>) -> Result<Tally> {
