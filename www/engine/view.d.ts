@@ -625,7 +625,7 @@ export type Destination = {
   /** The nodes of its learners. */
   learners: Array<number>, };
 
-export type Deviation = "pre-vote" | "lease" | "step-down" | "leased-writes" | "refusal-term" | "stored-vote" | "one-leader" | "empty-entry" | "next-index" | "first-term" | "split-writes";
+export type Deviation = "pre-vote" | "lease" | "step-down" | "leased-writes" | "refusal-term" | "stored-vote" | "one-leader" | "empty-entry" | "next-index" | "first-term" | "split-writes" | "configuration";
 
 export type DiskFault = "full" | "stuck" | "slow" | "lost";
 

@@ -7,6 +7,8 @@ import { html, nothing, render } from '../vendor/lit-html.js';
 
 /** @typedef {[subject: string, paper: string, here: string, tikv: string]} Row */
 
+const NO_SHARDS = 'The paper has no shards.';
+
 /** @type {Record<Deviation, Row>} */
 const LINKED = {
   'pre-vote': [
@@ -18,8 +20,8 @@ const LINKED = {
   lease: [
     'Votes while a leader is alive',
     'Figure 2 has no such rule. Section 6 lets a node ignore candidates shortly after it has heard from its leader.',
-    'OpenRaft’s followers refuse all candidates for the longest election timeout, the leader’s lease. Their own timers start after that.',
-    'A follower ignores candidates within its election timeout.',
+    'OpenRaft’s followers refuse candidates for the longest election timeout, the leader’s lease. Their own timers start after that. The exceptions are the leader itself, and the successor that it has named.',
+    'A follower ignores candidates for the shortest election timeout, except for the successor that its leader has named.',
   ],
   'step-down': [
     'A leader without a majority',
@@ -42,7 +44,7 @@ const LINKED = {
   'stored-vote': [
     'votedFor',
     'It is empty in a new term, until the node votes.',
-    'OpenRaft stores a term only together with a node. So votedFor also names a leader or a candidate that the node has merely learned of. A node that is given a term without a vote can vote only in later terms.',
+    'OpenRaft stores a term only together with a node. So votedFor also names a leader or a candidate that the node has merely learned of. If a lesson starts a node in a term but names no vote, that node cannot vote until the next term.',
     'As in the paper.',
   ],
   'one-leader': [
@@ -71,9 +73,15 @@ const LINKED = {
   ],
   'split-writes': [
     'A write that a split overtakes',
-    'The paper has no shards.',
+    NO_SHARDS,
     'ShardScope’s leader corrects its epoch, or hands it to the new shard.',
-    'It is refused with EpochNotMatch, and the client retries.',
+    'It usually stays out of the log. The leader holds it until the split is applied, and refuses it with EpochNotMatch. The client retries.',
+  ],
+  configuration: [
+    'When a configuration takes effect',
+    'As soon as it is in a node’s log, committed or not.',
+    'As in the paper.',
+    'When the node applies it.',
   ],
 };
 
@@ -96,6 +104,54 @@ const OTHERS = [
     'In chunks, with offset and done.',
     'In one message, after the leader has asked whether it is needed.',
     'As files, over a connection of their own.',
+  ],
+  [
+    'Reads',
+    'The leader exchanges heartbeats with a majority first. Section 8 mentions leases as an alternative.',
+    'As in the paper, with ReadIndex. Leases are an option.',
+    'With a lease by default, and with ReadIndex if that has expired.',
+  ],
+  [
+    'A repeated write',
+    'Section 8 numbers each client’s requests, and applies each number once.',
+    'As in the paper. Splits and merges carry these numbers along.',
+    'A region has no such numbers, so it applies the write again.',
+  ],
+  [
+    'Who decides to split',
+    NO_SHARDS,
+    'Placement.',
+    'Mostly the region’s leader. PD gives it the new ids.',
+  ],
+  [
+    'Which half keeps the id',
+    NO_SHARDS,
+    'The one with the smaller keys.',
+    'By default, the one with the larger keys.',
+  ],
+  [
+    'What a split writes to disk',
+    NO_SHARDS,
+    'A snapshot of each half.',
+    'Only metadata, because all regions of a store share one RocksDB.',
+  ],
+  [
+    'A move',
+    'New nodes catch up without a vote. Then one joint configuration replaces the old ones.',
+    'One joint configuration promotes the learners, and a second removes the old voters. The four phases end with two voters, which cannot survive a crash.',
+    'One joint configuration promotes the new voters and demotes the old ones. PD keeps three voters by default.',
+  ],
+  [
+    'A merge',
+    NO_SHARDS,
+    'It waits until every replica is frozen, as in CockroachDB.',
+    'It does not wait for every replica to freeze: CommitMerge carries the entries that some may lack.',
+  ],
+  [
+    'Placement',
+    NO_SHARDS,
+    'One process with one disk. While it is down, shards serve requests, but none splits or moves.',
+    'PD is replicated with etcd.',
   ],
 ];
 

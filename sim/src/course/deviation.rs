@@ -30,4 +30,6 @@ pub enum Deviation {
     FirstTerm,
     /// A leader corrects the writes that a split overtakes.
     SplitWrites,
+    /// A configuration takes effect when it is appended.
+    Configuration,
 }

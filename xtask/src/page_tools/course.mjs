@@ -45,7 +45,7 @@ function articleOf(handout, name) {
     writeFileSync(join(folder, 'course', path), decodeURIComponent(picture));
     return `src="${path}"`;
   };
-  const play = `<nav><a href="../#${name ? `scenario=${name}` : 'phases'}">Play it on a real cluster</a></nav>`;
+  const play = `<nav><a href="../#${name ? `scenario=${name}` : 'phases'}">Play it in the browser</a></nav>`;
   const article = (/<article.*<\/article>/s.exec(handout)?.[0] ?? '')
     .replaceAll(/src="data:image\/svg\+xml,([^"]+)"/g, save)
     .replaceAll(`href="${home}#`, 'href="../#')

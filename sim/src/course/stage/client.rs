@@ -127,7 +127,8 @@ impl Exchange {
             (None, _) => ("waiting".into(), false),
         };
         let time = span(if self.outcome.is_some() { self.took_ns } else { waited_ns });
-        let is_late = self.saw_election && self.took_ns >= OUTAGE_MIN_NS;
+        // A single server elects itself too, but that is not why its client has waited.
+        let is_late = self.saw_election && view.nodes.len() > 1 && self.took_ns >= OUTAGE_MIN_NS;
         let note = match (self.outcome, self.answer.and(self.reached)) {
             (None, _) => format!("for {time}"),
             (_, None) => format!("after {time}"),

@@ -72,9 +72,10 @@ pub(super) fn split(Cut { parent, child, key }: Cut, step: SplitStep) -> Sentenc
         SplitStep::ChildLeads(node) => Sentence::new(
             Topic::ChildLeads,
             format!("**{child}** is a new Raft group and has elected its own leader."),
-            "The node that led before the split starts an election at once. Even a replica that still awaits the \
-             split can vote. Its log begins after index 5 and term 5, as in TiKV, so that it is always newer than \
-             the empty log of such a replica.",
+            "The node that led before the split starts an election at once. A node that has not applied the split yet \
+             can already vote, with an empty log. The log of a new shard begins after index 5 and term 5, so it is \
+             always more up-to-date than that. TiKV uses the same numbers, but there such a node keeps the request, \
+             and votes once it has split.",
         )
         .with_names(("Raft::new(…), then raft.trigger().elect(false)", "Raft::new"), "RAFT_INIT_LOG_TERM, maybe_campaign")
         .depends_on(Deviation::FirstTerm)
@@ -100,7 +101,7 @@ pub(super) fn split(Cut { parent, child, key }: Cut, step: SplitStep) -> Sentenc
             "A split alone does not spread the load, because both shards are still on the same nodes. But each \
              shard can now move on its own.",
         )
-        .in_tikv("balance-region scheduler")
+        .in_tikv("balance-hot-region scheduler")
         .shows(Subject::Ranges(parent, child)),
     }
 }

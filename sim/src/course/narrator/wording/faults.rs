@@ -158,7 +158,8 @@ pub(super) fn background(step: Background) -> Sentence {
             Topic::Clocks,
             format!("Time jumps ahead on {nodes}, so there the leader's **lease ends early**."),
             "A lease is the followers' promise to elect no other leader for a while. Each node measures it with its \
-             own clock.",
+             own monotonic clock, so setting the time of day does no harm. The danger is a clock that stalls, or runs \
+             at another rate than the others. This jump has the same effect.",
         )
         .with_names(("raft.get_read_linearizer(ReadPolicy::LeaseRead)", "get_read_linearizer"), "LeaseRead")
         .shows(Subject::Clocks(PhasePlan::PARENT))

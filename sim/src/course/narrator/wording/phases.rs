@@ -60,7 +60,7 @@ pub(in crate::course::narrator) fn of_phase(step: PhaseStep) -> Sentence {
             "Both shards are still on the same nodes. Another leader would help only in part, because each node \
              also works as a follower. But each shard can now move on its own.",
         )
-        .in_tikv("balance-region scheduler")
+        .in_tikv("balance-hot-region scheduler")
         .about(PhasePlan::CHILD),
         PhaseStep::End { phase: 3, .. } => Sentence::new(
             Topic::CaughtUp,
