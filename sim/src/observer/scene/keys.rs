@@ -7,10 +7,13 @@ use serde::Serialize;
 use crate::checker::display_value;
 use crate::cluster::Cluster;
 use shardscope_core::event::EventKind;
+use shardscope_core::id::ReplicaId;
 use shardscope_core::key::{Key, KeyRange};
 use shardscope_core::message::Message;
+use shardscope_core::node::{Node, NodeStatus};
 use shardscope_core::operation::WriteAnswer;
 use shardscope_core::raft::message::{RaftMessage, Rpc};
+use shardscope_core::raft::rows;
 use shardscope_core::raft::state::ShardState;
 use shardscope_core::trace::digest_of;
 use shardscope_core::traffic::Endpoint;
@@ -40,7 +43,7 @@ pub struct KeyBlock {
     pub cells: String,
 }
 
-/// The keys in a replica's state machine.
+/// The keys in a replica's state machine. In a small key space, a node that is down shows those of its last snapshot.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[cfg_attr(feature = "types", derive(ts_rs::TS))]
 #[serde(rename_all = "camelCase")]
@@ -108,7 +111,10 @@ impl Cells {
                 _ => {}
             }
         });
-        let states = cluster.nodes.iter().flat_map(shardscope_core::node::Node::shard_states);
+        let down =
+            cluster.nodes.iter().filter(|it| self.shows_values && it.status() == NodeStatus::Down);
+        let states =
+            cluster.nodes.iter().flat_map(Node::shard_states).chain(down.flat_map(stored_states));
         let keys = states.map(|(replica, state)| {
             let own =
                 writes.iter().filter(|(by, key)| *by == replica && state.range.contains(*key));
@@ -160,4 +166,11 @@ impl Cells {
         };
         KeyBlock { first, last, cells: (cell_of(first)..=cell_of(last)).map(shade).collect() }
     }
+}
+
+/// The last snapshot of each replica on a node's disk.
+fn stored_states(node: &Node) -> impl Iterator<Item = (ReplicaId, ShardState)> {
+    rows::live(node.id(), node.disk()).into_iter().filter_map(|it| {
+        Some((it.replica, ShardState::clone(&rows::snapshot(node.disk(), it.replica)?.state)))
+    })
 }
