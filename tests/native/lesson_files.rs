@@ -67,7 +67,7 @@ fn a_mistake_names_its_line() {
         ("```ask", "```question", "```ask"),
         ("```ask", "```ask later", "no stop \"later\""),
         (
-            "```run cut\nisolate n1\nafter 10 ms write 3 20\n```",
+            "```run cut\nisolate n1\nafter 10 ms write 3 20\nshow logged\n```",
             "```run cut\nisolate n1",
             "end this block",
         ),

@@ -67,7 +67,7 @@ test('the next visit has the ticks, and continues the course', async ({ page }) 
   await expect(page.locator('body')).toHaveAttribute('data-phase', '1');
   await expect(page.locator('#course')).toContainText('1/39');
   await page.getByRole('link', { name: 'Continue the course' }).click();
-  await expect(page.locator('#question')).toContainText('Break it: lose a confirmed write');
+  await expect(page.locator('#question')).toContainText('Break it: lose an acknowledged write');
 });
 
 for (const query of ['', '&lecture', '&embed']) {

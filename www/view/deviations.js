@@ -39,7 +39,7 @@ const LINKED = {
     'A higher term',
     'A node adopts it from every request and reply.',
     'In OpenRaft, a node that refuses its vote keeps its own term.',
-    'A node adopts it, except from a pre-vote or from a candidate that it ignores.',
+    'A node adopts it, except from a request for a pre-vote, or from a candidate that it ignores.',
   ],
   'stored-vote': [
     'votedFor',
@@ -115,7 +115,7 @@ const OTHERS = [
     'A repeated write',
     'Section 8 numbers each client’s requests, and applies each number once.',
     'As in the paper. Splits and merges carry these numbers along.',
-    'A region has no such numbers, so it applies the write again.',
+    'A region has no such numbers, so a raw write is applied again. A transaction’s repeated prewrite or commit is recognized by its start timestamp.',
   ],
   [
     'Who decides to split',
@@ -133,12 +133,12 @@ const OTHERS = [
     'What a split writes to disk',
     NO_SHARDS,
     'A snapshot of each half.',
-    'Only metadata, because all regions of a store share one RocksDB.',
+    'Only metadata, because by default all regions of a store share one RocksDB.',
   ],
   [
     'A move',
     'New nodes catch up without a vote. Then one joint configuration replaces the old ones.',
-    'One joint configuration promotes the learners, and a second removes the old voters. The four phases end with two voters, which cannot survive a crash.',
+    'One joint configuration promotes the learners, and a second removes the old voters. The four phases leave shard_b with two voters, so it cannot survive a crash.',
     'One joint configuration promotes the new voters and demotes the old ones. PD keeps three voters by default.',
   ],
   [

@@ -74,8 +74,8 @@ pub(super) fn split(Cut { parent, child, key }: Cut, step: SplitStep) -> Sentenc
             format!("**{child}** is a new Raft group and has elected its own leader."),
             "The node that led before the split starts an election at once. A node that has not applied the split yet \
              can already vote, with an empty log. The log of a new shard begins after index 5 and term 5, so it is \
-             always more up-to-date than that. TiKV uses the same numbers, but there such a node keeps the request, \
-             and votes once it has split.",
+             always more up-to-date than an empty one. TiKV uses the same numbers, but its node holds the request \
+             for a vote until it has applied the split.",
         )
         .with_names(("Raft::new(…), then raft.trigger().elect(false)", "Raft::new"), "RAFT_INIT_LOG_TERM, maybe_campaign")
         .depends_on(Deviation::FirstTerm)
@@ -84,7 +84,7 @@ pub(super) fn split(Cut { parent, child, key }: Cut, step: SplitStep) -> Sentenc
             Topic::WritePasses,
             format!("Client {} has an old map, but its write to key {key} **gets through**.", client.0),
             format!(
-                "The client still names the old epoch, the version of the range. The leader knows the new one, and \
+                "The client still names the epoch from before the split. The leader knows the new one, and \
                  corrects the write. So {parent} never pauses, and writes for {child} wait on this node for its election. \
                  TiKV refuses such a write, and its client retries."
             ),
