@@ -2,7 +2,7 @@
 
 import { OUTCOMES } from '../../www/view/outcomes.js';
 import { expectAccessible } from './axe.js';
-import { allowMotion, button, expect, open, openTab, runPhases, test } from './scope.js';
+import { allowMotion, button, expect, open, openTab, runPhases, stepUntil, test } from './scope.js';
 
 /** @import { Page } from '@playwright/test' */
 
@@ -173,4 +173,14 @@ test('a partition is one wall, and the followers behind it time out', { tag: '@n
   await expect.poll(leftToRight).toBe('n1 n4 n5 | n2 n3');
   await expect(page.locator('.timing-out')).toHaveText([/no heartbeat/, /no heartbeat/]);
   await expectAccessible(page);
+});
+
+test('a node that is down shows the values of the snapshot on its disk', {
+  tag: '@nightly',
+}, async ({ page }) => {
+  await open(page, '?speed=100#scenario=why-atomic-split');
+  const headline = page.locator('#headline');
+  await stepUntil(page, async () => /power fails/.test((await headline.textContent()) ?? ''));
+  const values = page.locator('.on-disk[data-node=n1][data-shard=shard_b] .value');
+  await expect(values).toHaveText(['10', '']);
 });
