@@ -16,6 +16,8 @@ const FAST_APART_MS = 400;
 /** Users notice the delay if taking a keyframe takes longer than this. Such keyframes are further apart. */
 const NOTICEABLE_MS = 40;
 const NOTICEABLE_APART_MS = 4000;
+/** The picture stands still for twice this time when a sentence appears: see `START_S` in pacing.js. */
+const LOOK_AHEAD_MS = 200;
 /** After a command, no slow keyframe is taken for this long, because another command may follow. */
 const UNDISTURBED_MS = 1000;
 /** The time budget for packing keyframes between two slices of work. */
@@ -47,9 +49,9 @@ export class Keyframing {
     this.filled = { headNs: 0, toNs: 0 };
   }
 
-  /** Whether a keyframe takes too little time to be noticed. */
-  get isQuick() {
-    return this.durationMs <= NOTICEABLE_MS;
+  /** Whether a copy of the run can be kept and restored while the picture waits for a new sentence to be noticed. */
+  get canLookAhead() {
+    return this.durationMs <= LOOK_AHEAD_MS;
   }
 
   /** Takes a keyframe, and drops others if they need too much memory. */
@@ -73,7 +75,7 @@ export class Keyframing {
   takeIfDue(isFast, lastCommandMs) {
     this.keyframes.pack(PACKING_MS);
     const now = performance.now();
-    const isNoticeable = !this.isQuick;
+    const isNoticeable = this.durationMs > NOTICEABLE_MS;
     if (isNoticeable && now - lastCommandMs < UNDISTURBED_MS) return;
     const apart = [APART_MS, this.durationMs / TIME_SHARE];
     if (isFast) apart.push(FAST_APART_MS);

@@ -187,7 +187,7 @@ export class Run {
    */
   lookAhead(latestNs) {
     const { wasm } = this.source;
-    if (!wasm || !this.keyframing?.isQuick) return null;
+    if (!wasm || !this.keyframing?.canLookAhead) return null;
     const headline = () => identityOf(wasm.engine.commentary().steps.at(-1));
     const [before, stops] = [headline(), { atPhaseEnd: true, atFindings: true, atEvents: true }];
     const start = this.position;
