@@ -177,7 +177,10 @@ export class Store {
     const { playing, isLagging, headNs, isRunningScript, scriptError, commandCount } = report;
     state.nextSentenceNs = report.nextSentenceNs ?? null;
     if (scriptError) state.problem = scriptError;
-    state.seenCaptions = withCaptions(state.seenCaptions, shownCaptions(report), view?.timeNs ?? 0);
+    const nowNs = view?.timeNs ?? 0;
+    state.seenCaptions = withCaptions(state.seenCaptions, shownCaptions(report), nowNs);
+    const later = report.captionsAtHead?.filter(({ shownNs }) => (shownNs ?? 0) >= nowNs);
+    if (later) state.seenCaptions = withCaptions(state.seenCaptions, later, headNs);
     const patch = { view, playing, isLagging, headNs, isRunningScript, commandCount, seekingNs: 0 };
     Object.assign(state, patch);
     this.#derive();

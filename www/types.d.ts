@@ -177,6 +177,8 @@ export interface Report {
   interruptions: Interruption[] | null;
   /** All marks of a branch that the page has not seen yet. */
   marks: MarkedEvent[] | null;
+  /** Of a run that has just been opened: its reader can go through those after this moment, as its author could. */
+  captionsAtHead?: Caption[];
   /** `null` while the run plays. */
   branches: Branch[] | null;
   playing: boolean;

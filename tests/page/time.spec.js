@@ -17,6 +17,7 @@ import {
   test,
   timeOf,
 } from './scope.js';
+import { expectAllWaysOut, newProfile } from './screen.js';
 
 /** @param {import('@playwright/test').Page} page */
 const position = async (page) => ({
@@ -480,4 +481,16 @@ test('the Messages panel zooms from the whole run to an election, and moves in t
   await messages.locator('.sequence').hover();
   await page.mouse.wheel(0, -600);
   await expect.poll(async () => Number(await shown.inputValue())).toBeLessThan(length / 2);
+});
+
+test('a link into the past has the later sentences, and its main button goes on to them', {
+  tag: '@nightly',
+}, async ({ page, browser }) => {
+  await open(page);
+  await runPhases(page, 4);
+  await button(page, 'Crash n4').click();
+  await button(page, 'Play').waitFor();
+  await button(page, 'Previous sentence').click();
+  await expect(page.locator('#next')).toContainText('Go on to the next sentence');
+  await expectAllWaysOut(page, await newProfile(browser));
 });

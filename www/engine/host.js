@@ -249,10 +249,13 @@ export class EngineHost {
       });
       await run.seek(run.playback.head(null));
       const { divergedNs, steps } = run.position;
+      // A lesson's text has its sentences.
+      const captionsAtHead = run.article ? [] : run.captions();
       // In another build, the run can have fewer steps. The link then opens at the end of its recording.
       if (opening.at?.to === 'steps' && opening.at.at > steps) opening = { ...opening, at: null };
       opening = { ...opening, at: opening.at ?? (run.article && { to: 'moment', at: run.moment }) };
-      return { report: await this.#goTo(opening), reader: opening.reader, divergedNs };
+      const report = { ...(await this.#goTo(opening)), captionsAtHead };
+      return { report, reader: opening.reader, divergedNs };
     } catch (error) {
       if (before && !(error instanceof WebAssembly.RuntimeError)) {
         before.player.pause();

@@ -1,7 +1,7 @@
 // The one value that says where the reader is. Links, files, the embed snippet, a reload and the browser's history are
 // all made from it. The engine defines its format (lib/engine/src/session/saved.rs), and reports it with each view.
 
-import { captionsOf, headlineOf } from './headline.js';
+import { captionsOf, headlineOf, sentenceBeside } from './headline.js';
 import { askedOf, placeOf } from './lesson.js';
 import { pickOf, selectionFor } from './selection.js';
 
@@ -17,7 +17,10 @@ export function savedRunOf(state) {
   const { saved, bookmark, startOptions, selection, cutKey, isWaiting, panic } = state;
   if (!saved || !bookmark || panic) return null;
   const headline = headlineOf(state);
-  const sentence = headline && headline.id !== captionsOf(state).at(-1)?.id ? headline.id : null;
+  // A sentence that the reader has gone back to also decides what the main button does.
+  const hasGoneBack =
+    headline?.id !== captionsOf(state).at(-1)?.id || (state.caption.id && sentenceBeside(state, 1));
+  const sentence = headline && hasGoneBack ? headline.id : null;
   const digits = questionsOf(state).map((i) =>
     i in state.answers ? (state.answers[i] ?? 0) + 1 : '',
   );
