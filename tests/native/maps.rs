@@ -62,7 +62,7 @@ fn an_old_route_after_a_move_is_refused_and_repaired_by_placement() {
 
 #[test]
 fn a_client_asks_placement_once_a_node_with_a_newer_epoch_has_refused_it() {
-    // From the first read, the client learns the new range of shard_a, but not who has the other keys.
+    // The first read updates the client's route to shard_a. The client then has no route for the keys of shard_b.
     let prelude = "load off; after 200 ms split shard_a 101; after 300 ms move shard_b n4 n5; \
                    after 1 s read 50; wait 200 ms";
     let told = told(1, 7, prelude, "read 150; wait 500 ms");
